@@ -6,13 +6,17 @@ import { randomHex } from "./base/random.ts";
 import { allCommands } from "./commands/all-commands.ts";
 import { rewriteConfigFile } from "./config/rewrite.ts";
 import { CommandTable } from "./engine/table.ts";
+import { clusterPortOf } from "./gateway/cluster-port.ts";
 import { type CommandHost, gatewayCommandsOf } from "./gateway/commands.ts";
 import { gatewayFieldsOf, readinessOf, statusSourceOf } from "./gateway/gateway-status.ts";
 import { Gateway, type GatewayOptions } from "./gateway/gateway.ts";
 import { keepingOwnMessagesInOrder } from "./gateway/own-messages.ts";
 import { StreamedChanges } from "./gateway/streamed-changes.ts";
 import type { Definitions } from "./keyspace/definitions.ts";
+import { transportOptionsOf } from "./node/configured.ts";
+import type { TransportOptions } from "./peer/transport-options.ts";
 import { errors } from "./resp/errors.ts";
+import type { Pause } from "./server/client/pause.ts";
 import { HeldClients } from "./server/held-clients.ts";
 import { LastReplies } from "./server/last-replies.ts";
 import { Router } from "./server/router.ts";
@@ -44,11 +48,13 @@ const hurriedRepliesMs = 200;
 /** One for each process. */
 export class ServingGateway {
   readonly commands: CommandTable;
-  readonly gateway: Gateway;
+  gateway: Gateway;
   readonly server: Server;
   readonly shutdown: Shutdown;
   readonly #options: ServingGatewayOptions;
-  readonly #router: Router;
+  readonly #linkOptions: TransportOptions;
+  #router: Router;
+  #dispatch: Router["dispatch"];
   /** The clients that have come before the cluster's users were known. */
   readonly #early: HeldClients;
   /** Set while the server is made. */
@@ -61,24 +67,16 @@ export class ServingGateway {
     this.#options = options;
     const commands = new CommandTable(gatewayCommandsOf(allCommands, () => this.host));
     this.commands = commands;
-    this.gateway = new Gateway({
-      ...options,
-      commands,
-      server: () => this.server,
-      events: {
-        changed: (isTick) => this.#changed(isTick),
-        repliesWritten: () => {
-          this.server.messaging.endTurn();
-          this.server.flush();
-        },
-        usersChanged: (definitions, revoked) => this.#usersChanged(definitions, revoked),
-      },
-    });
-    const { gateway } = this;
-    const { links, logins, proxy } = gateway;
-    const router = new Router({ commands, node: gateway, local: null, config, clock });
-    this.#router = router;
-    const dispatch = keepingOwnMessagesInOrder(router, commands);
+    this.#linkOptions = transportOptionsOf(config, null);
+    for (const name of [
+      "gateway-user",
+      "gateway-password",
+      "connection-timeout",
+      "response-timeout",
+    ] as const)
+      config.onChange(name, () => Object.assign(this.#linkOptions, transportOptionsOf(config, null)));
+    [this.gateway, this.#router, this.#dispatch] = this.#newGateway(undefined);
+    const cluster = clusterPortOf(() => this.gateway);
     this.#early = new HeldClients(clock, config);
     this.shutdown = this.#makeShutdown();
     const { machine: _machine, memory: _memory, ...common } = options;
@@ -87,13 +85,13 @@ export class ServingGateway {
       ...(memory && { memory }),
       ...(machine && { machine }),
       commands,
-      cluster: gateway,
-      status: statusSourceOf(gateway),
+      cluster,
+      status: statusSourceOf(cluster),
       node: null,
       dispatcher: {
         dispatch: (client, sent) =>
-          this.#hasUsers
-            ? dispatch(client, sent)
+          this.#hasUsers && this.gateway.links.isAgreed
+            ? this.#dispatch(client, sent)
             : this.#early.hold(client, stringsOf(sent), errors.clusterDown),
       },
       messageSource: (messaging, clients) =>
@@ -101,22 +99,60 @@ export class ServingGateway {
           clock,
           config,
           clients,
-          links,
-          advanced: (link, index) => proxy.advance(link, index),
+          links: () => this.gateway.links,
+          advanced: (link, index) => {
+            this.gateway.proxy.advance(link, index);
+            this.gateway.links.advance(link, index);
+          },
         })),
-      isVerified: logins.isVerified,
+      isVerified: (login) => this.gateway.logins.isVerified(login),
       forget: (client) => {
         this.#early.release(client);
-        router.forget(client);
-        gateway.forget(client);
+        this.#router.forget(client);
+        this.gateway.forget(client);
       },
-      unblock: (client, how, done) => router.unblock(client, how, done),
-      pause: router.pause,
+      unblock: (client, how, done) => this.#router.unblock(client, how, done),
+      pause: this.#router.pause,
       shutdown: this.shutdown,
       rewriteConfig: () => rewriteConfigFile(configFile, config),
       runId: randomHex(random, 40),
       configFile: configFile ?? "",
     });
+  }
+
+  #newGateway(pause: Pause | undefined): [Gateway, Router, Router["dispatch"]] {
+    const { clock, config } = this.#options;
+    const { commands } = this;
+    const gateway = new Gateway({
+      ...this.#options,
+      commands,
+      linkOptions: this.#linkOptions,
+      server: () => this.server,
+      events: {
+        changed: (isTick) => this.#changed(isTick),
+        repliesWritten: () => {
+          this.server.messaging.endTurn();
+          this.server.flush();
+        },
+        usersChanged: (definitions, revoked) => this.#usersChanged(definitions, revoked),
+        outdated: (reason) => clock.endOfTurn(() => this.#startOver(reason)),
+      },
+    });
+    const router = new Router({ commands, node: gateway, local: null, config, clock, pause });
+    return [gateway, router, keepingOwnMessagesInOrder(router, commands)];
+  }
+
+  /** Closes all clients, and forgets everything about the cluster, as a restart would. */
+  #startOver(reason: string): void {
+    const { gateway: old, server } = this;
+    if (old.isStopped) return;
+    this.#options.logger.warning(`The gateway closes its clients and starts over: ${reason}`);
+    for (const client of [...server.clients]) server.killClient(client);
+    old.stop();
+    this.#hasUsers = false;
+    [this.gateway, this.#router, this.#dispatch] = this.#newGateway(this.#router.pause);
+    this.gateway.isClosing = old.isClosing;
+    this.gateway.start();
   }
 
   /** Begins to connect to the cluster. */
@@ -167,15 +203,14 @@ export class ServingGateway {
 
   #makeShutdown(): Shutdown {
     const { clock, config, events, isHttpInUse, logger } = this.#options;
-    const { gateway } = this;
     const replies = new LastReplies({
       clock,
       logger,
       clients: () => this.server.clients,
-      openRequests: () => gateway.openRequests,
+      openRequests: () => this.gateway.openRequests,
       preparedCount: () => null,
       setClosing: (closing) => {
-        gateway.isClosing = closing !== "no";
+        this.gateway.isClosing = closing !== "no";
         if (closing === "no") for (const { connection } of [...this.server.clients]) connection.resume();
       },
       unblock: (client, done) => this.#router.unblock(client, "error", done),
@@ -185,7 +220,7 @@ export class ServingGateway {
       logger,
       drainTimeoutMs: config.watch("shutdown-drain-timeout"),
       clientCount: () => this.server.clientCount,
-      openRequests: () => gateway.openRequests,
+      openRequests: () => this.gateway.openRequests,
       isLeading: () => false,
       isHttpInUse,
       prepare: (done) => done(),
@@ -197,7 +232,7 @@ export class ServingGateway {
       resume: () => replies.cancel(),
       end: () => {
         this.server.close();
-        gateway.stop();
+        this.gateway.stop();
         events.ended();
       },
     });

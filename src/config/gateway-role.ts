@@ -5,7 +5,7 @@ import { type NamedRow, type OptionName, options } from "./options.ts";
 
 /** Beside all of the groups `network` and `encryption`. */
 const gatewayNames: ReadonlySet<string> = new Set<OptionName>([
-  ...(["role", "join", "gateway-user", "gateway-password", "gateway-password-file"] as const),
+  ...(["role", "join", "cluster-name", "gateway-user", "gateway-password", "gateway-password-file"] as const),
   ...([
     "acllog-max-len",
     "protected-mode",

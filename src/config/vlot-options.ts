@@ -144,7 +144,7 @@ export const vlotOptions = [
       name: "cluster-name",
       type: "string",
       when: "start",
-      help: "Only nodes with the same cluster-name can bootstrap or join a cluster together, and every link between members checks it. This keeps two clusters on one network apart, also if one was made from copies of the disks of the other.",
+      help: "Only nodes with the same cluster-name can bootstrap or join a cluster together, and every link between members checks it. This keeps two clusters on one network apart, also if one was made from copies of the disks of the other. A gateway with a cluster-name serves only a cluster of that name.",
     },
     {
       name: "cluster-announce-ip",

@@ -41,11 +41,11 @@ const head = { kind: "request", term: 0, noTouch: false } as const;
 
 /** One for each `ProxyOrigin`. */
 export class LinkCalls {
-  readonly #options: Pick<ProxyOriginOptions, "clock" | "send">;
+  readonly #options: Pick<ProxyOriginOptions, "clock" | "senderTo">;
   readonly #open = new Map<number, Open>();
   #nextId = callIdsFrom + 1;
 
-  constructor(options: Pick<ProxyOriginOptions, "clock" | "send">) {
+  constructor(options: Pick<ProxyOriginOptions, "clock" | "senderTo">) {
     this.#options = options;
   }
 
@@ -140,6 +140,6 @@ export class LinkCalls {
     const requestId = this.#nextId++;
     const { clientId = 0, dbIndex = 0, protocol = 2, user = "" } = sender;
     const request = { ...head, requestId, clientId, dbIndex, protocol, user, args };
-    return this.#options.send(link, request) ? requestId : -requestId;
+    return this.#options.senderTo(link)?.request(request) === true ? requestId : -requestId;
   }
 }

@@ -45,6 +45,11 @@ export class LoggedOutcomes {
     this.#calls.linkDown(leader);
     for (const client of [...this.#clients.byRequester.values()]) {
       if (client.leader !== leader || client.outstanding.length === 0) continue;
+      // A large read is not repeated for a client that has ended its input.
+      const isLargeRead =
+        client.link?.isReceiving(client.clientId) === true &&
+        client.outstanding.every(({ request }) => !request.isWrite);
+      if (isLargeRead && client.requester.hasGone?.() === true && client.outstanding.length === 0) continue;
       client.broken = true;
       client.lostAtMs = this.#options.clock.monotonicMs();
       this.#clients.lost.add(client);

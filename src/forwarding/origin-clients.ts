@@ -8,7 +8,7 @@ import { type NodeId, noNode, type Term } from "../raft/types.ts";
 import { errors } from "../resp/errors.ts";
 import { proxiedBegan, proxiedEnded } from "../engine/requests/pending-work.ts";
 import type { Request, Requester } from "../engine/requests/request.ts";
-import type { ProxyOriginOptions } from "./proxy-origin.ts";
+import type { OriginLink, ProxyOriginOptions } from "./proxy-origin.ts";
 
 /** A request that has been sent. */
 export class Outstanding {
@@ -36,6 +36,10 @@ export class OriginClient {
   clientId: number;
   /** The leader to which its outstanding requests went. */
   leader: NodeId = noNode;
+  /** The link on which they went. */
+  link: OriginLink | null = null;
+  /** The leader has been asked to hold back the client's responses. */
+  isPaused = false;
   /** A request came back unexecuted: wait until all are back, then go on under a new number. */
   broken = false;
   /** In the order of sending. */
@@ -51,9 +55,15 @@ export class OriginClient {
     this.requester = requester;
     this.clientId = clientId;
   }
+
+  /** Pauses the responses while the client leaves its replies unread. */
+  followOutput(): void {
+    const isPaused = this.requester.isOutputFull === true && this.outstanding.length > 0;
+    if (isPaused !== this.isPaused) this.link?.pause(this.clientId, (this.isPaused = isPaused));
+  }
 }
 
-type Options = Pick<ProxyOriginOptions, "closeClient" | "waiting">;
+type Options = Pick<ProxyOriginOptions, "waiting">;
 
 /** All clients of one `ProxyOrigin`. */
 export class OriginClients {
@@ -91,6 +101,7 @@ export class OriginClients {
     oldest.returned = false;
     spares.put(oldest);
     client.requester.answeredByLeader(request, reply);
+    client.followOutput();
     this.settle(client);
   }
 
@@ -200,6 +211,8 @@ export class OriginClients {
   }
 
   #announceClosed(client: OriginClient): void {
-    if (client.leader !== noNode) this.#options.closeClient(client.leader, client.clientId);
+    client.link?.clientClosed(client.clientId);
+    client.link = null;
+    client.isPaused = false;
   }
 }

@@ -14,6 +14,7 @@ import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import { unblockCommand, type Unblocking } from "../commands/waiting/unblock.ts";
+import type { ProxySender } from "../peer/proxy-sender.ts";
 import type { Reply } from "../resp/reply.ts";
 import { GoneClient } from "./gone-client.ts";
 import type { SentRequest } from "../peer/proxy-codec.ts";
@@ -30,6 +31,12 @@ import { type OriginClient, OriginClients } from "./origin-clients.ts";
 /** Where the log of another shard stood. */
 export type LogPosition = Pick<SentWrite, "index" | "term">;
 
+/** This end of the link to a leader. */
+export type OriginLink = Pick<
+  ProxySender,
+  "clientClosed" | "isReceiving" | "pause" | "progressMs" | "request"
+>;
+
 export interface ProxyOriginOptions {
   readonly node: NodeId;
   /** The first request id. It differs at each start of the node, so that requests of an earlier process are not taken for current ones. */
@@ -42,12 +49,10 @@ export interface ProxyOriginOptions {
   readonly awaitsOutcomes?: (leader: NodeId) => boolean;
   /** For a request to another shard whose outcome can be asked for there: it replaces `term`. */
   readonly positionFor?: (request: Request, to: NodeId) => LogPosition | undefined;
-  /** False when the request surely was not and will not be sent. `request` is valid during the call. */
-  readonly send: (to: NodeId, request: SentRequest) => boolean;
+  /** Null while the link to that node is not open. */
+  readonly senderTo: (to: NodeId) => OriginLink | null;
   /** The feature level whose requests node `to` understands. */
   readonly levelOf: (to: NodeId) => number;
-  /** Tells the leader that a client number is used no more. */
-  readonly closeClient: (to: NodeId, clientId: number) => void;
   readonly clock: Clock;
   /** What this node has applied of the log. */
   readonly state: {
@@ -87,6 +92,7 @@ const sent: { -readonly [Name in keyof SentRequest]: SentRequest[Name] } = {
   noTouch: false,
   seesOneServer: undefined,
   assumesOneShard: undefined,
+  getsPushes: undefined,
   report: undefined,
   user: "",
   args: noArguments,
@@ -173,18 +179,25 @@ export class ProxyOrigin {
   }
 
   /** Completes `sent`, which has its id and its term. */
-  #send(request: Request, { clientId, requester }: OriginClient, leader: NodeId): boolean {
-    const { logsStandaloneClients, checksRouting, reportsCalls } = rulesAt(this.#options.levelOf(leader));
+  #send(request: Request, client: OriginClient, leader: NodeId): boolean {
+    const { clientId, requester } = client;
+    const link = this.#options.senderTo(leader);
+    if (link === null) return false;
+    const { controlsFlow, logsStandaloneClients, checksRouting, reportsCalls } = rulesAt(
+      this.#options.levelOf(leader),
+    );
     sent.clientId = clientId;
     sent.dbIndex = request.dbIndex;
     sent.protocol = requester.reply.protocol;
     sent.noTouch = requester.noTouch;
     sent.seesOneServer = (logsStandaloneClients && request.caller.seesOneServer === true) || undefined;
     sent.assumesOneShard = (checksRouting && request.assumesOneShard) || undefined;
+    sent.getsPushes = (controlsFlow && this.#options.hasLog === false && requester.getsPushes) || undefined;
     sent.report = !reportsCalls ? undefined : request.report?.wantsReads === true ? "reads" : "denials";
     sent.user = requester.user;
     sent.args = argumentsOf(givenIn(request));
-    const isSent = this.#options.send(leader, sent);
+    const isSent = link.request(sent);
+    if (isSent) client.link = link;
     sent.args = noArguments;
     return isSent;
   }
@@ -236,16 +249,23 @@ export class ProxyOrigin {
   }
 
   /**
-   * Times out all requests of a client whose oldest one has waited for `responseMs`, or whose leader was lost `leaderWaitMs` ago without the
-   * log showing the outcomes.
+   * Times out all requests of a client whose oldest one has waited for `responseMs` while no large request or reply has advanced on its link,
+   * or whose leader was lost `leaderWaitMs` ago without the log showing the outcomes.
    */
   checkTimeouts(responseMs: number, leaderWaitMs: number): void {
     const nowMs = this.#options.clock.monotonicMs();
     const dueMs = nowMs - responseMs;
     for (const client of new Set(this.#clients.byRequest.values())) {
-      if (this.#options.awaitsOutcomes?.(client.leader) === true && this.outcomes.hasOpenWrite(client))
+      const sinceMs = Math.max(
+        client.outstanding[0]?.sentAtMs ?? Infinity,
+        client.link?.progressMs ?? -Infinity,
+      );
+      if (client.isPaused && !this.#clients.lost.has(client)) {
         restartTimeouts(client, nowMs);
-      else if ((client.outstanding[0]?.sentAtMs ?? Infinity) <= dueMs) this.responses.giveUp(client);
+        client.followOutput();
+      } else if (this.#options.awaitsOutcomes?.(client.leader) === true && this.outcomes.hasOpenWrite(client))
+        restartTimeouts(client, nowMs);
+      else if (sinceMs <= dueMs) this.responses.giveUp(client);
     }
     for (const client of this.#clients.lost)
       if (nowMs - client.lostAtMs >= leaderWaitMs) this.responses.giveUp(client);

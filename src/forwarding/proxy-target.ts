@@ -6,6 +6,7 @@
 import { argumentsOf, stringsOf } from "../base/argument-views.ts";
 import { asBytes, ByteRange, equalsString, startsWith } from "../base/byte-range.ts";
 import { byteStringOf } from "../base/byte-strings.ts";
+import type { Recipient } from "../peer/proxy-sender.ts";
 import { loggedFormOf, replyOfLoggedRead } from "./logged-reads.ts";
 import { errorOfSingleRedis } from "../resp/unavailability.ts";
 import { answerTexts } from "../shard-entries/cross-shard/parts.ts";
@@ -65,8 +66,6 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   readonly forget: (requester: Requester) => void;
   /** Ends the waiting of its command; `done` is told whether it has waited. */
   readonly unblock: (requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void) => void;
-  /** Queues an answer for the end of the turn; one that cannot be sent breaks the link, which tells the other side. */
-  readonly send: (session: ProxySession, response: ProxyResponse) => boolean;
 }
 
 /** The link of another node, or of a gateway. */
@@ -74,12 +73,14 @@ export interface TargetSession extends ProxySession {
   readonly gateway?: {
     /** The error reply to a request that the gateway may not make; else null. */
     refusalOf(item: ProxyRequest, found: FoundCommand): string | null;
-    /** Ends the link, so that the gateway asks all replicas for the outcomes of its writes. */
-    breakLink(reason: string): void;
     /** Ends the link if the gateway has missed a sign of life. */
     dropIfSilent(): void;
   };
 }
+
+/** From this size on, the reply to a read is encoded as it is sent. */
+const lazyBytesMin = 256 * 1024;
+const noBytes = new Uint8Array(0);
 
 /** Reused for every reply. */
 const sentReply = {
@@ -94,6 +95,8 @@ export class ProxyTarget {
   gatewayLostMs = -Infinity;
   readonly #options: ProxyTargetOptions;
   readonly #sessions = new Map<TargetSession, SessionClients>();
+  /** Since when this node has been seen not to lead. */
+  #refusingSinceMs = Infinity;
 
   constructor(options: ProxyTargetOptions) {
     this.#options = options;
@@ -119,8 +122,23 @@ export class ProxyTarget {
     for (const { gateway } of [...this.#sessions.keys()]) gateway?.dropIfSilent();
   }
 
+  /**
+   * A former leader learns the outcomes of its requests from the new one, which it may not reach. After `waitMs` it closes the links that
+   * still have open requests, and their senders find the outcomes as after its death. To be called periodically.
+   */
+  dropStranded(waitMs: number): void {
+    const { monotonicMs, standing } = this.#options;
+    if (this.#sessions.size === 0 || standing() !== "refuse") return;
+    this.#refusingSinceMs = Math.min(this.#refusingSinceMs, monotonicMs());
+    if (monotonicMs() - this.#refusingSinceMs < waitMs) return;
+    for (const [{ sender }, clients] of this.#sessions)
+      if (clients.hasOpenRequests)
+        sender.breakLink("this node no longer leads, and has requests without an outcome");
+  }
+
   /** The held commands may be submitted now, or must be returned. */
   standingChanged(): void {
+    if (this.#options.standing() !== "refuse") this.#refusingSinceMs = Infinity;
     for (const clients of this.#sessions.values()) clients.pumpAll();
   }
 
@@ -153,13 +171,18 @@ class SessionClients {
   clientOf(clientId: number): ProxiedClient {
     let client = this.#clients.get(clientId);
     if (client === undefined) {
-      client = new ProxiedClient(this.#options, this.#session);
+      client = new ProxiedClient(this.#options, this.#session, clientId);
       this.#clients.set(clientId, client);
     }
     return client;
   }
 
+  get hasOpenRequests(): boolean {
+    return this.#clients.values().some((client) => pendingHere(client) > 0);
+  }
+
   close(clientId: number): void {
+    this.#session.sender.drop(clientId);
     this.#clients.get(clientId)?.close();
     this.#clients.delete(clientId);
   }
@@ -178,7 +201,9 @@ class SessionClients {
   }
 }
 
-class ProxiedClient implements Requester {
+class ProxiedClient implements Requester, Recipient {
+  readonly clientId: number;
+  followsPushes = false;
   noTouch = false;
   user = "";
   readonly reply = new ReplyBuffer();
@@ -202,7 +227,8 @@ class ProxiedClient implements Requester {
   #loggedReads: WeakSet<Request> | null = null;
   #closed = false;
 
-  constructor(options: ProxyTargetOptions, session: TargetSession) {
+  constructor(options: ProxyTargetOptions, session: TargetSession, clientId: number) {
+    this.clientId = clientId;
     this.#options = options;
     this.#session = session;
   }
@@ -210,6 +236,7 @@ class ProxiedClient implements Requester {
   /** `item` is valid during the call. */
   take(item: ProxyRequest): void {
     const name = argumentsOf(item.args)[0]!;
+    this.followsPushes = item.getsPushes === true;
     // It must not queue behind the blocked command that it is to end.
     if (equalsString(name, unblockCommand.name)) return this.#unblock(item);
     if (this.#isOfOtherShard && equalsString(name, outcomesWord)) return this.#reportOutcomes(item);
@@ -234,13 +261,16 @@ class ProxiedClient implements Requester {
     if (request.command.isAwaitedHere === true) this.#options.announceCommit();
     if (request.endsSequence) this.#refusing = true;
     const { bytes } = sentReply;
+    const rest =
+      request.origin === null && this.reply.sizeBytes >= lazyBytesMin ? this.reply.detach() : undefined;
     this.reply.takeAllAs(bytes);
     this.#keep(request, bytes);
     if (!this.#closed) {
       this.#sendReport(request.forwardedId, request);
       sentReply.requestId = request.forwardedId;
       sentReply.tookMs = this.#session.gateway === undefined ? undefined : request.tookMs;
-      if (this.#loggedReads?.has(request) !== true) this.#respond(sentReply);
+      if (rest !== undefined) this.#respond({ ...sentReply, bytes: noBytes, rest });
+      else if (this.#loggedReads?.has(request) !== true) this.#respond(sentReply);
       else this.#respond({ ...sentReply, bytes: replyOfLoggedRead(asBytes(bytes)) });
     }
     bytes.clear();
@@ -252,8 +282,9 @@ class ProxiedClient implements Requester {
   #keep({ origin }: Request, reply: ByteRange | null): void {
     if (origin === null || !isOfOtherShard(origin.node)) return;
     const isOpen = reply === null || isUnknownOutcome(reply);
-    if (isOpen && reply !== null)
-      this.#session.gateway?.breakLink("the outcome of a write is not known here");
+    // The gateway then asks all replicas.
+    if (isOpen && reply !== null && this.#session.gateway !== undefined)
+      this.#session.sender.breakLink("the outcome of a write is not known here");
     this.#options.keep(origin, isOpen ? null : reply);
   }
 
@@ -299,12 +330,11 @@ class ProxiedClient implements Requester {
   }
 
   get #isOfOtherShard(): boolean {
-    return this.#session.respondElsewhere !== undefined;
+    return this.#session.isOfOtherShard;
   }
 
   #respond(response: ProxyResponse): void {
-    if (this.#session.respondElsewhere === undefined) this.#options.send(this.#session, response);
-    else this.#session.respondElsewhere(response);
+    this.#session.sender.response(response, this);
   }
 
   /** Submits the waiting commands, as far as possible. */

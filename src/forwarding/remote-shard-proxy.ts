@@ -132,9 +132,8 @@ export class RemoteShardProxy {
       awaitsOutcomes: (to) => options.config.get("standalone") && !this.#lost.hasLeader(to),
       positionFor: (request, to) =>
         this.#lost.positionFor(request, to, this.#loggedReads?.takes(request) === true),
-      send: (to, request) => this.links.send(to, request),
+      senderTo: (to) => this.links.senderTo(to),
       levelOf: (to) => this.links.levelOf(to),
-      closeClient: (to, clientId) => this.links.closeClient(to, clientId),
       unheard: options.unheard,
     });
     this.#loggedReads = options.chosenLinks === undefined ? null : new LoggedReads(this.#origin);

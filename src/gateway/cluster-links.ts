@@ -6,17 +6,17 @@ import { byteStringOf } from "../base/byte-strings.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { Config } from "../config/config.ts";
-import { type Address } from "../config/option.ts";
 import { textsIn } from "../engine/slots/encoded-replies.ts";
 import type { LinkCalls } from "../forwarding/link-calls.ts";
 import type { ChosenLinks } from "../forwarding/remote-shard-proxy.ts";
-import { addressesOf, findSharedNames } from "../node/membership/join-addresses.ts";
 import { type Network } from "../peer/connection.ts";
 import type { ProxyResponse } from "../peer/proxy-codec.ts";
 import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
-import { noNode } from "../raft/types.ts";
+import type { LogIndex } from "../raft/types.ts";
 import type { ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
+import { HistoryGate } from "./history-gate.ts";
+import { JoinAddresses, type JoinVerdict } from "./join-addresses.ts";
 import { type MemberView, viewId } from "./protocol.ts";
 import { ShardWatch } from "./shard-watch.ts";
 
@@ -33,11 +33,12 @@ export interface ClusterLinksOptions {
   readonly viewed: (watch: ShardWatch, view: MemberView) => void;
   /** Links or leaders may have changed. */
   readonly changed: () => void;
+  /** What the gateway knows is of another cluster, or of another history. These links serve nothing from now on. */
+  readonly outdated: (reason: string) => void;
 }
 
 /** In response timeouts; signs of life come twice in each. */
 const silenceFactor = 1.5;
-const resolveIntervalMs = 1000;
 
 /** One for each gateway. */
 export class ClusterLinks implements ChosenLinks {
@@ -49,14 +50,22 @@ export class ClusterLinks implements ChosenLinks {
   readonly #watchOfLink = new Map<number, ShardWatch>();
   /** Shards that have left never return. */
   readonly #gone = new Set<ShardId>();
-  #seeds: readonly number[] = [];
-  #foreignId = "";
-  /** The addresses of the names in `join` that have several, and when to resolve those again. */
-  #furtherSeeds: readonly Address[] = [];
-  #resolveAtMs = 0;
+  readonly #join: JoinAddresses;
+  readonly #gate: HistoryGate;
+  #verdict: JoinVerdict = { kind: "wait", problem: "" };
 
   constructor(options: ClusterLinksOptions) {
     this.#options = options;
+    this.#join = new JoinAddresses({ ...options, isOwn: (id) => this.watches.has(id) || this.#gone.has(id) });
+    this.#gate = new HistoryGate({
+      ...options,
+      passed: (link, view) => this.#takeView(link, view),
+      historyChanged: (id) =>
+        this.#decide({
+          kind: "start over",
+          problem: `the leader of ${id} lacks entries that this gateway has seen, as after a restore`,
+        }),
+    });
   }
 
   get requests(): LinkCalls {
@@ -64,18 +73,27 @@ export class ClusterLinks implements ChosenLinks {
   }
 
   /** The link to the home's leader; 0 while there is none. */
-  readonly homeLink = (): number => this.home?.link ?? 0;
+  readonly homeLink = (): number => this.linkTo(this.home?.id ?? "");
+
+  /** It is known which cluster the gateway is to serve. */
+  get isAgreed(): boolean {
+    return this.#verdict.kind === "serve";
+  }
 
   /** The links on which a member has sent its view. */
   get openLinks(): readonly number[] {
     return [...this.watches.values()].flatMap(({ openLinks }) => openLinks);
   }
 
-  /** Why the gateway has no link to a member of its home; "" if it has one, or knows no reason. */
+  /** What is wrong with the addresses of `join`; "" for nothing. */
+  get joinProblem(): string {
+    return this.#verdict.problem;
+  }
+
+  /** Why the gateway has no link to a member of its home, or does not use it; "" if it does, or knows no reason. */
   get failure(): string {
-    if ((this.home?.openLinks.length ?? 0) > 0) return "";
-    if (this.#foreignId !== "") return "join leads to another cluster; restart the gateway to use that one";
-    const ofSeeds = this.#seeds.map((link) => this.#options.links().failureOf(link));
+    if (this.home?.isLinked === true && this.isAgreed) return "";
+    const ofSeeds = this.#join.failures;
     return ofSeeds.find((text) => /^[A-Z]{3,} /.test(text)) ?? (this.home?.failure || (ofSeeds[0] ?? ""));
   }
 
@@ -83,15 +101,12 @@ export class ClusterLinks implements ChosenLinks {
   update(): void {
     const links = this.#options.links();
     for (const watch of this.watches.values()) watch.update();
-    const needsSeeds = (this.home?.openLinks.length ?? 0) === 0;
-    const seeds = needsSeeds ? this.#seedAddresses() : [];
-    this.#seeds = seeds.map((address) => links.numberOf({ clusterId: "", id: noNode, ...address }));
-    for (const link of this.#seeds) links.open(link);
+    this.#decide(this.#join.update(this.home?.isLinked === true));
     for (const link of this.#watchOfLink.keys()) if (!links.has(link)) this.#watchOfLink.delete(link);
   }
 
   linkTo(shardId: ShardId): number {
-    return this.watches.get(shardId)?.link ?? 0;
+    return this.isAgreed ? (this.watches.get(shardId)?.link ?? 0) : 0;
   }
 
   linksBeside(link: number): readonly number[] {
@@ -101,38 +116,54 @@ export class ClusterLinks implements ChosenLinks {
   takes(link: number, response: ProxyResponse): boolean {
     if (response.requestId !== viewId) return false;
     if (response.kind === "reply")
-      this.#takeView(link, JSON.parse(textsIn(byteStringOf(asBytes(response.bytes)))[0]!) as MemberView);
+      this.#receive(link, JSON.parse(textsIn(byteStringOf(asBytes(response.bytes)))[0]!) as MemberView);
     return true;
   }
 
   linkDown(link: number): void {
     const watch = this.#watchOfLink.get(link);
+    this.#gate.linkDown(link);
     watch?.linkDown(link);
     if (watch !== undefined && this.watches.has(watch.id)) watch.update();
     this.#options.changed();
   }
 
-  #seedAddresses(): readonly Address[] {
-    const { clock, config, network } = this.#options;
-    if (clock.monotonicMs() >= this.#resolveAtMs) {
-      this.#resolveAtMs = Infinity;
-      findSharedNames(network, config.get("join"), (names) => {
-        this.#furtherSeeds = addressesOf(names);
-        this.#resolveAtMs = clock.monotonicMs() + resolveIntervalMs;
-      });
+  /** As `ShardWatch.advance`. */
+  advance(link: number, index: LogIndex): void {
+    if (!this.#gate.holds(link)) this.#watchOfLink.get(link)?.advance(link, index);
+  }
+
+  #decide(verdict: JoinVerdict): void {
+    const { changed, logger, outdated } = this.#options;
+    const before = this.#verdict;
+    if (before.kind === "start over") return;
+    this.#verdict = verdict;
+    if (verdict.kind === "start over") return outdated(verdict.problem);
+    if (verdict.problem !== before.problem && verdict.problem !== "" && this.home?.state !== null)
+      logger.warning(
+        `${verdict.kind === "wait" ? "The gateway serves nothing" : "The gateway keeps to its cluster"}: ${verdict.problem}`,
+      );
+    if (verdict.kind !== before.kind) changed();
+  }
+
+  #receive(link: number, view: MemberView): void {
+    const { changed, links } = this.#options;
+    const watch = this.#watchOfLink.get(link);
+    if (watch?.has(link) === true) return this.#gate.take(link, watch, view);
+    if (!this.#join.has(link)) links().linkOf(link)?.breakSoon(unneeded);
+    else if (this.#join.take(link, view)) {
+      this.home ??= this.#watch(view.shardId, view.nodes);
+      this.watches.get(view.shardId)?.hearOf(view);
+      this.update();
     }
-    return [...config.get("join"), ...this.#furtherSeeds];
+    changed();
   }
 
   #takeView(link: number, view: MemberView): void {
-    const { changed, links, opened, viewed } = this.#options;
+    const { changed, opened, viewed } = this.#options;
     const watch = this.#watchOfLink.get(link);
-    if (watch?.has(link) !== true) {
-      if (watch === undefined) this.#takeSeed(view);
-      links().linkOf(link)?.breakSoon(unneeded);
-      return changed();
-    }
-    const isFirst = !watch.openLinks.includes(link);
+    if (watch?.has(link) !== true || this.#verdict.kind === "start over") return;
+    const isFirst = !watch.hasView(link);
     const isNewest = watch.take(link, view) && this.watches.has(watch.id);
     if (isFirst) opened(link);
     if (isNewest) this.#followShards(view);
@@ -141,26 +172,13 @@ export class ClusterLinks implements ChosenLinks {
     changed();
   }
 
-  #takeSeed({ nodes, shardId }: MemberView): void {
-    this.home ??= this.#watch(shardId, nodes);
-    const watch = this.watches.get(shardId);
-    watch?.hearOf(nodes);
-    if (watch === undefined && shardId !== this.#foreignId && !this.#gone.has(shardId)) {
-      this.#options.logger.warning(
-        `An address of join belongs to the cluster ${shardId}, but this gateway serves ${this.home.id}: restart the gateway to change over`,
-      );
-    }
-    this.#foreignId = watch === undefined ? shardId : "";
-    this.update();
-  }
-
   #followShards({ state }: MemberView): void {
     for (const id of state?.sharding?.gone ?? []) {
       this.#gone.add(id);
       this.watches.delete(id);
     }
     for (const { id, nodes } of state?.sharding?.others ?? [])
-      if (!this.#gone.has(id)) (this.watches.get(id) ?? this.#watch(id, nodes)).hearOf(nodes);
+      if (!this.#gone.has(id)) (this.watches.get(id) ?? this.#watch(id, nodes)).hearOf({ nodes });
     const first = this.watches.values().find(({ state: known }) => known !== null);
     if (first === undefined || this.home === null || !this.#gone.has(this.home.id)) return;
     this.#options.logger.notice(

@@ -1,5 +1,6 @@
 // What a gateway tells operators of itself.
 
+import type { CommonClusterPort } from "../engine/ports/cluster-port.ts";
 import { keyspaceStatusOf, raftStatusOf } from "../node/status-of.ts";
 import type { AgreementStatus, StatusSource } from "../node/status.ts";
 import type { Field } from "../server/metrics/info-section.ts";
@@ -13,7 +14,14 @@ export function readinessOf({ isReady, links, missingShard: missing }: Gateway):
 } {
   const leaders = Array.from(links.watches.values(), ({ leader }) => leader?.address ?? []).flat();
   if (isReady) return { isWell: true, text: `ready: it forwards commands to ${leaders.join(", ")}` };
-  if (missing !== undefined && missing.openLinks.length > 0)
+  if (links.joinProblem !== "" && (!links.isAgreed || links.home?.isLinked !== true))
+    return { isWell: false, text: `not ready: ${links.joinProblem}` };
+  if (!links.isAgreed && links.home !== null)
+    return {
+      isWell: false,
+      text: `not ready: not all addresses of join have accepted it${links.failure === "" ? "" : ` (${links.failure})`}`,
+    };
+  if (missing?.isLinked === true)
     return {
       isWell: false,
       text: `not ready: ${links.watches.size > 1 ? `shard ${missing.id}` : "the cluster"} has no leader`,
@@ -28,11 +36,11 @@ export function readinessOf({ isReady, links, missingShard: missing }: Gateway):
 }
 
 /** The figures of a process without a log and without data. */
-export function statusSourceOf(gateway: Gateway): StatusSource {
+export function statusSourceOf(cluster: CommonClusterPort): StatusSource {
   const leaders = { changes: [], count: 0 };
   return {
     raftStatus: () =>
-      raftStatusOf({ agreement, state: "up", clusterId: gateway.clusterId, leaders }, null, 0),
+      raftStatusOf({ agreement, state: "up", clusterId: cluster.clusterId, leaders }, null, 0),
     keyspaceStatus: () => keyspaceStatusOf(null, 0),
     resetKeyspaceCounters: () => undefined,
     takeLongestSyncMs: () => 0,

@@ -7,12 +7,10 @@ import { type Random, randomHex } from "../base/random.ts";
 import { gatewaysLevel, vlotVersion } from "../base/version.ts";
 import type { Config } from "../config/config.ts";
 import type { ClientPort } from "../engine/ports/client-port.ts";
-import type { CommonClusterPort } from "../engine/ports/cluster-port.ts";
 import type { SlottedCall } from "../engine/slots/ownership.ts";
 import type { CommandTable } from "../engine/table.ts";
 import type { Forwarder } from "../forwarding/forwarder.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { transportOptionsOf } from "../node/configured.ts";
 import { Coordinator } from "../node/coordination/cross-shard/coordinator.ts";
 import { ForwardedCalls } from "../forwarding/forwarded-calls.ts";
 import { RemoteShardProxy, type ShardRoute } from "../forwarding/remote-shard-proxy.ts";
@@ -27,8 +25,7 @@ import { errors } from "../resp/errors.ts";
 import type { Server } from "../server/server.ts";
 import type { Pins } from "../shard-state/pins.ts";
 import { hasRemoteShards } from "../shard-state/sharded-cluster.ts";
-import type { ClusterNodeView } from "../shard-state/views/node-view.ts";
-import { ClusterLinks } from "./cluster-links.ts";
+import { ClusterLinks, type ClusterLinksOptions } from "./cluster-links.ts";
 import { ClusterMap } from "./cluster-map.ts";
 import { HomeCalls } from "./home-calls.ts";
 import { Logins, type LoginsOptions } from "./logins.ts";
@@ -43,12 +40,14 @@ export interface GatewayOptions {
   readonly network: Network;
   readonly commands: CommandTable;
   readonly featureLevel: number;
+  readonly linkOptions: TransportOptions;
   readonly server: () => Server;
   readonly events: {
     /** Held commands may run now. `isTick`: nothing but time may have passed. */
     changed(isTick: boolean): void;
     repliesWritten(): void;
     usersChanged: LoginsOptions["changed"];
+    outdated: ClusterLinksOptions["outdated"];
   };
 }
 
@@ -57,8 +56,8 @@ const requestIdsMax = 2 ** 48;
 const tickMs = { busy: 50, calm: 250 } as const;
 const statusEveryMs = 1000;
 
-/** One for each process. */
-export class Gateway implements Forwarder, CommonClusterPort {
+/** One for each cluster and history that the process serves. */
+export class Gateway implements Forwarder {
   readonly links: ClusterLinks;
   readonly logins: Logins;
   readonly proxy: RemoteShardProxy;
@@ -67,11 +66,8 @@ export class Gateway implements Forwarder, CommonClusterPort {
   /** The gateway is about to exit, and holds new data commands. */
   isClosing = false;
   readonly leading = false;
-  readonly isWitness = false;
-  readonly isLoading = false;
   readonly #options: GatewayOptions;
   readonly #map = new ClusterMap();
-  readonly #linkOptions: TransportOptions;
   readonly #forwarded: ForwardedCalls;
   readonly #unheard: UnheardAnswers;
   readonly #home: HomeCalls;
@@ -83,14 +79,6 @@ export class Gateway implements Forwarder, CommonClusterPort {
     const { config, events, random } = options;
     this.#options = options;
     this.keyspace = this.#map.keyspace;
-    this.#linkOptions = transportOptionsOf(config, null);
-    for (const name of [
-      "gateway-user",
-      "gateway-password",
-      "connection-timeout",
-      "response-timeout",
-    ] as const)
-      config.onChange(name, () => Object.assign(this.#linkOptions, transportOptionsOf(config, null)));
     this.links = new ClusterLinks({
       ...options,
       links: () => this.proxy.links,
@@ -101,6 +89,7 @@ export class Gateway implements Forwarder, CommonClusterPort {
       },
       viewed: (watch, view) => this.#viewed(watch, view),
       changed: () => this.#changeSoon(),
+      outdated: events.outdated,
     });
     this.logins = new Logins({ config, links: this.links, changed: events.usersChanged });
     this.#home = new HomeCalls({ ...options, links: this.links });
@@ -138,7 +127,7 @@ export class Gateway implements Forwarder, CommonClusterPort {
         ...this.#options,
         clusterId: "",
         nodeId: noNode,
-        options: this.#linkOptions,
+        options: this.#options.linkOptions,
         clusterLevel: () => 0,
         gatewayHello,
       },
@@ -168,9 +157,13 @@ export class Gateway implements Forwarder, CommonClusterPort {
     this.proxy.stop();
   }
 
+  get isStopped(): boolean {
+    return this.#timer === null;
+  }
+
   /** It has a link to the leader of its home, and of every shard with slots. */
   get isReady(): boolean {
-    return this.links.home !== null && this.missingShard === undefined;
+    return this.links.isAgreed && this.missingShard === undefined;
   }
 
   /** A shard that keeps the gateway from being ready. */
@@ -286,25 +279,6 @@ export class Gateway implements Forwarder, CommonClusterPort {
 
   get clusterId(): string {
     return this.links.home?.id ?? "";
-  }
-
-  get hasShards(): boolean {
-    return this.crossShard !== null;
-  }
-
-  /** Clients of a gateway are shown no nodes. */
-  slots(): readonly ClusterNodeView[] {
-    return [];
-  }
-
-  /** Commands wait for a leader instead. */
-  stateError(): null {
-    return null;
-  }
-
-  /** The leader waits for evictions before it answers `catchUp`. */
-  afterEviction(): boolean {
-    return false;
   }
 
   catchUp(done: (hasCaughtUp: boolean) => void): boolean {

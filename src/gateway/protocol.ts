@@ -5,6 +5,7 @@
 //   login user password             the ticket, or no text for a wrong password. The view with that user comes first
 //   ticket user ticket              no reply; proves an earlier login
 //   sync                            1 once the gateway has all views, messages and changes of keys from before
+//   history term index crc last     1 if the node has committed that entry, and those of its term up to `last`. A confirmed leader says 0
 //   follow index kinds              any number of `messages index { sharded channel message }`, with all that the gateway subscribes to
 //                                   up to that entry; or `gap` if the node lacks some. The index -1 asks for new messages only
 //   unfollow                        no reply
@@ -42,6 +43,9 @@ export interface MemberView {
   /** 0 while none is known. */
   readonly leaderId: NodeId;
   readonly nodes: readonly ShardNode[];
+  /** They can only relay, and name the leader. This and `clusterName` are missing below feature level 18. */
+  readonly witnesses?: readonly ShardNode[];
+  readonly clusterName?: string;
   readonly electionTimeoutMs: number;
   readonly responseTimeoutMs: number;
   /** Only from a leader that serves. */
@@ -53,6 +57,8 @@ export interface MemberView {
 /** The replicated state that a gateway needs to route and coordinate commands. */
 export interface ShardState {
   readonly index: LogIndex;
+  /** Of the entry at `index`; missing below feature level 18. */
+  readonly crc?: number;
   readonly level: number;
   /** They are not among the nodes of a view. */
   readonly witnessCount: number;

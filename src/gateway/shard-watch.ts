@@ -3,9 +3,10 @@
 
 import type { Clock } from "../base/clock.ts";
 import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
-import { type NodeId, noNode, type Term } from "../raft/types.ts";
+import { type LogIndex, type NodeId, noNode, type Term } from "../raft/types.ts";
 import { addressParts, type ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
+import type { HistoryPosition } from "./history-gate.ts";
 import type { MemberView, ShardState } from "./protocol.ts";
 
 export interface ShardWatchOptions {
@@ -22,6 +23,8 @@ interface Route {
   readonly link: number;
   readonly nodeId: NodeId;
   readonly isRelayed: boolean;
+  /** The member is a witness, which knows neither messages nor outcomes. */
+  readonly isWitness: boolean;
   /** The newest on the open link. */
   view: MemberView | null;
   /** The term in which its node was last seen to serve as the leader, on the open link. */
@@ -31,20 +34,30 @@ interface Route {
 /** After a leader's death, its followers name it for a moment longer. */
 const relayDelayMs = 100;
 
+function withNew(known: readonly ShardNode[], named: readonly ShardNode[]): readonly ShardNode[] {
+  const added = named.filter(
+    (node) => !known.some(({ address, id }) => id === node.id && address === node.address),
+  );
+  return added.length === 0 ? known : [...known, ...added];
+}
+
 /** One for each shard. */
 export class ShardWatch {
   readonly id: ShardId;
-  /** The voting members, as far as they are known. */
+  /** The voting members that have data, as far as they are known. */
   nodes: readonly ShardNode[];
   /** The newest state that a leader has told; null before the first. */
   state: ShardState | null = null;
   /** The link to the leader; 0 while there is none. */
   link = 0;
-  /** The highest term on any open link. */
+  /** The highest term in which any member that is heard knows a leader. */
   term: Term = 0;
   readonly #options: ShardWatchOptions;
   readonly #routes = new Map<number, Route>();
+  #witnesses: readonly ShardNode[] = [];
   #stateTerm: Term = 0;
+  /** The newest entry that the leader of `#stateTerm` is known to have applied. */
+  #lastIndex: LogIndex = 0;
   /** Since when the members have named a leader that no route reaches. */
   #unreachedSinceMs = Infinity;
 
@@ -54,9 +67,22 @@ export class ShardWatch {
     this.#options = options;
   }
 
-  /** The links on which a member has sent its view. */
+  /** The links on which a member with data has sent its view. */
   get openLinks(): readonly number[] {
-    return this.#heard.map(({ link }) => link);
+    return this.#heard.flatMap(({ isWitness, link }) => (isWitness ? [] : link));
+  }
+
+  /** Whether any member has sent its view on an open link. */
+  get isLinked(): boolean {
+    return this.#heard.length > 0;
+  }
+
+  /** What the gateway has seen of the shard's history; null before the first state. */
+  get position(): HistoryPosition | null {
+    const { state } = this;
+    return (
+      state && { term: this.#stateTerm, index: state.index, crc: state.crc ?? -1, lastIndex: this.#lastIndex }
+    );
   }
 
   /** Whether each voting member has sent its view on some link. */
@@ -68,8 +94,8 @@ export class ShardWatch {
   /** The links on which to ask for outcomes: one for each member. */
   get askedLinks(): readonly number[] {
     const leaderId = this.#routes.get(this.link)?.nodeId;
-    return this.#heard.flatMap(({ isRelayed, link, nodeId }) =>
-      link === this.link || (!isRelayed && nodeId !== leaderId) ? link : [],
+    return this.#heard.flatMap(({ isRelayed, isWitness, link, nodeId }) =>
+      link === this.link || (!isRelayed && !isWitness && nodeId !== leaderId) ? link : [],
     );
   }
 
@@ -95,12 +121,27 @@ export class ShardWatch {
   }
 
   /** Members that somebody other than the leader has named. They count only while the leader cannot be asked. */
-  hearOf(nodes: readonly ShardNode[]): void {
+  hearOf({ nodes, witnesses = [] }: Pick<MemberView, "nodes" | "witnesses">): void {
     if (this.link !== 0) return;
-    const added = nodes.filter(
-      (node) => !this.nodes.some(({ address, id }) => id === node.id && address === node.address),
-    );
-    if (added.length > 0) this.nodes = [...this.nodes, ...added];
+    this.nodes = withNew(this.nodes, nodes);
+    this.#witnesses = withNew(this.#witnesses, witnesses);
+  }
+
+  /** The node behind `link` has applied the entry at `index`. */
+  advance(link: number, index: LogIndex): void {
+    const view = this.#routes.get(link)?.view;
+    if (view?.state !== undefined && view.term === this.#stateTerm)
+      this.#lastIndex = Math.max(this.#lastIndex, index);
+  }
+
+  /** Whether the link's node has served as the leader of that term on the open link. */
+  hasServed(link: number, term: Term): boolean {
+    return this.#routes.get(link)?.servedTerm === term;
+  }
+
+  /** Whether the link's node has sent a view on the open link. */
+  hasView(link: number): boolean {
+    return (this.#routes.get(link)?.view ?? null) !== null;
   }
 
   /** Returns whether the view is the newest of a leader. `update` is to follow. */
@@ -108,15 +149,17 @@ export class ShardWatch {
     const route = this.#routes.get(link);
     if (route === undefined) return false;
     route.view = view;
-    if (view.state === undefined) this.hearOf(view.nodes);
+    if (view.state === undefined) this.hearOf(view);
     else route.servedTerm = view.term;
     const isOlder =
       view.term < this.#stateTerm ||
       (view.term === this.#stateTerm && (view.state?.index ?? 0) < (this.state?.index ?? 0));
     if (view.state === undefined || isOlder) return false;
     this.state = view.state;
+    this.#lastIndex = Math.max(view.state.index, view.term === this.#stateTerm ? this.#lastIndex : 0);
     this.#stateTerm = view.term;
     this.nodes = view.nodes;
+    this.#witnesses = view.witnesses ?? [];
     return true;
   }
 
@@ -129,7 +172,8 @@ export class ShardWatch {
   /** Opens and closes links, and chooses `link`. To be called periodically, and after any news of a link. */
   update(): void {
     const heard = this.#heard;
-    this.term = Math.max(0, ...heard.map(({ view }) => view!.term));
+    // A node that was cut off during its election keeps a higher term than the leader's.
+    this.term = Math.max(0, ...heard.map(({ view }) => (view!.leaderId === noNode ? 0 : view!.term)));
     const current = heard.filter(({ view }) => view!.term === this.term);
     const leaderId = current.find(({ view }) => view!.leaderId !== noNode)?.view!.leaderId ?? noNode;
     const leading = current.filter(
@@ -144,13 +188,13 @@ export class ShardWatch {
       leading[0];
     this.link = chosen?.link ?? 0;
     for (const route of heard) {
-      const isDeposed =
-        leaderId !== noNode && route.view!.leaderId === route.nodeId && route.view!.term < this.term;
+      // A former leader that has not heard of the new one cannot tell what became of its requests.
+      const isDeposed = route.servedTerm > 0 && route.view!.term < this.term;
       if (route !== chosen && (isDeposed || this.#isSilent(route.link)))
         this.#close(route, isDeposed ? "another node leads now" : "the node is silent");
     }
     this.#keepOnly([
-      ...this.nodes.map((node) => this.#routeTo(node.id, node)),
+      ...[...this.nodes, ...this.#witnesses].map((node) => this.#routeTo(node.id, node)),
       ...this.#relays(leaderId, live.length > 0),
     ]);
   }
@@ -165,7 +209,7 @@ export class ShardWatch {
     const chosen = this.#routes.get(this.link);
     const kept = chosen === undefined ? [] : [chosen];
     if (isReached || nowMs - this.#unreachedSinceMs < relayDelayMs) return kept;
-    const relaying = this.nodes.filter(
+    const relaying = [...this.nodes, ...this.#witnesses].filter(
       ({ id }) => id !== leaderId && heard.some(({ nodeId }) => nodeId === id),
     );
     return [...kept, ...relaying.map((node) => this.#routeTo(leaderId, node))];
@@ -179,7 +223,15 @@ export class ShardWatch {
       ...addressParts(node.address),
     });
     if (!this.#routes.has(link)) {
-      this.#routes.set(link, { link, nodeId, isRelayed: nodeId !== node.id, view: null, servedTerm: 0 });
+      const isWitness = this.#witnesses.some(({ id }) => id === nodeId);
+      this.#routes.set(link, {
+        link,
+        nodeId,
+        isRelayed: nodeId !== node.id,
+        isWitness,
+        view: null,
+        servedTerm: 0,
+      });
       this.#options.added(link);
     }
     return this.#routes.get(link)!;

@@ -15,7 +15,7 @@ import { ShardStream, type ShardStreamOptions } from "./shard-stream.ts";
 import type { ShardWatch } from "./shard-watch.ts";
 
 export interface StreamedChangesOptions extends Pick<ShardStreamOptions, "advanced" | "clock" | "config"> {
-  readonly links: ClusterLinks;
+  readonly links: () => ClusterLinks;
   readonly clients: MessagingClients;
 }
 
@@ -47,7 +47,7 @@ export class StreamedChanges implements MessageSource {
 
   /** As `ShardStream.update`. It also starts and ends streams as shards come and go. */
   update(isTick: boolean): void {
-    const { home, watches } = this.#options.links;
+    const { home, watches } = this.#options.links();
     const before = this.#streams;
     this.#streams = Array.from(watches.values(), (watch) => {
       const kinds = watch === home ? "all" : "local";
@@ -68,7 +68,7 @@ export class StreamedChanges implements MessageSource {
       advanced,
       clock,
       config,
-      requests: links.requests,
+      requests: links().requests,
       messaging: this.#messaging,
       disconnect: (isAffected) => disconnectSubscribers(clients.values(), isAffected),
       began: () => {

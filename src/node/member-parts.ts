@@ -49,9 +49,8 @@ export function newProxyOrigin(member: ClusterMember, options: ClusterMemberOpti
     state: member.replica.stateMachine,
     term: () => member.raft.currentTerm,
     awaitsOutcomes: () => member.awaitsOutcomes,
-    send: (to, request) => member.transport.sendProxyRequest(to, request),
+    senderTo: (to) => member.transport.proxySenderTo(to),
     levelOf: () => member.level,
-    closeClient: (to, clientId) => member.transport.sendProxyClientClosed(to, clientId),
     waiting: member.blocked,
     unheard: member.unheard,
   });
@@ -91,7 +90,6 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     submitRead: (request) => member.replica.submitRead(request),
     submitWrite: (request) => member.replica.submitWrite(request),
     announceCommit: () => member.raft.announceCommit(),
-    send: (session, response) => member.transport.sendProxyResponse(session, response),
   });
 }
 

@@ -181,6 +181,7 @@ export class MemberReactions {
     member.followerReads.checkTimeouts(config.get("proxy-response-timeout"));
     member.proxyOrigin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
     member.proxyTarget.checkHeld(config.get("leader-wait-timeout"));
+    member.proxyTarget.dropStranded(config.get("election-timeout") / 4);
     member.administration.tick();
     member.haltRecovery.poll();
     member.valueRepair.poll();

@@ -37,6 +37,12 @@ export function describeFrame({ type, fields, body }: FrameParts, requestTerm: T
       return describeRequests(fields, body);
     case frameType.proxyResponses:
       return describeResponses(fields, body);
+    case frameType.proxyPart:
+      return `part for client ${fields[0]}, at ${fields[1]} of ${fields[2]} bytes`;
+    case frameType.proxyAck:
+      return `received ${fields[0]} bytes`;
+    case frameType.proxyPause:
+      return `${fields[1] === true ? "pause" : "resume"} client ${fields[0]}`;
     case frameType.readIndexQuestion:
       return describeQuestion(fields, bytesOf(body));
     case frameType.readIndexAnswer:

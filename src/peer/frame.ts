@@ -44,6 +44,10 @@ export const frameType = {
   /** Members compare their logs and clocks (`report-codec.ts`). */
   reportQuestion: 14,
   report: 15,
+  /** Flow control on forwarding links (`proxy-sender.ts`). */
+  proxyPart: 16,
+  proxyAck: 17,
+  proxyPause: 18,
 } as const;
 
 export type FrameType = (typeof frameType)[keyof typeof frameType];

@@ -9,7 +9,6 @@ import type { Channel, Hello } from "./hello.ts";
 import { Link } from "./link.ts";
 import type { LinkOwner } from "./link.ts";
 import { PeerTrace } from "./peer-trace.ts";
-import type { ProxyResponse } from "./proxy-codec.ts";
 import { ProxySender } from "./proxy-sender.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
 
@@ -20,8 +19,9 @@ import type { LinkEnvironment } from "./transport-options.ts";
 export interface ProxySession {
   readonly from: NodeId;
   readonly open: boolean;
-  /** The other end belongs to another shard, and gets its answers this way. As `ProxySender.response`. */
-  respondElsewhere?(response: ProxyResponse): boolean;
+  /** The other end is a gateway, or belongs to another shard. */
+  readonly isOfOtherShard: boolean;
+  readonly sender: Pick<ProxySender, "breakLink" | "drop" | "response">;
 }
 
 export interface IncomingOwner {
@@ -33,6 +33,7 @@ export interface IncomingOwner {
 /** One link that another node opened. */
 export class IncomingLink implements LinkOwner, ProxySession {
   readonly from: NodeId;
+  readonly isOfOtherShard = false;
   readonly channel: Channel;
   /** Of the peer protocol. */
   readonly version: number;
@@ -58,7 +59,7 @@ export class IncomingLink implements LinkOwner, ProxySession {
     const trace = links.traceOf(hello.from);
     const freesInput = options.freesBulkInput && hello.channel === "bulk";
     this.link = new Link(connection, { clock, frameBytesMax, freesInput, heartbeats, trace }, this);
-    this.sender = new ProxySender(this.link, frameType.proxyResponses, clock, options);
+    this.sender = new ProxySender(this.link, frameType.proxyResponses, environment, hello.version);
   }
 
   get open(): boolean {
@@ -66,8 +67,10 @@ export class IncomingLink implements LinkOwner, ProxySession {
   }
 
   frame(frame: Frame): string | null {
-    return this.#links.frame(this, frame);
+    return this.channel === "proxy" ? this.sender.receive(frame, this.#deliver) : this.#deliver(frame);
   }
+
+  readonly #deliver = (frame: Frame): string | null => this.#links.frame(this, frame);
 
   closed(reason: string): void {
     const name = `Link from node ${this.from} (${this.link.remoteAddress}, ${this.channel})`;

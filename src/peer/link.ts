@@ -25,6 +25,7 @@ const aliveFrame = encodeFrame(frameType.alive, [], noBody);
 const silentLooksMin = 4;
 const patienceWithinFrame = 10;
 const largeFrameBytes = 1024 * 1024;
+const transferBytesMin = 16 * 1024;
 
 /** What a link runs on. */
 export interface LinkMeans {
@@ -41,6 +42,8 @@ export interface LinkMeans {
 }
 
 export class Link implements ConnectionHandlers {
+  /** When a frame that takes several reads or writes last advanced, on the monotonic clock. */
+  transferMs = -Infinity;
   readonly #connection: Connection;
   readonly #clock: Clock;
   readonly #owner: LinkOwner;
@@ -193,12 +196,14 @@ export class Link implements ConnectionHandlers {
       if (!this.#open) return;
     }
     if (parser.error !== null) this.close(parser.error);
+    if (parser.collectedBytes >= transferBytesMin) this.transferMs = this.#lastHeardMs;
     // Even to put it together takes long.
     if (parser.collectedBytes >= largeFrameBytes) this.#heartbeats?.setResting(false);
   }
 
   drain(): void {
     if (!this.usable) return;
+    if (this.#queue.queuedBytes >= transferBytesMin) this.transferMs = this.#clock.monotonicMs();
     this.#speaker?.take();
     if (this.#queue.drain()) this.#written();
     else this.close("connection closed");

@@ -110,6 +110,11 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     return this.#state;
   }
 
+  /** Of the peer protocol on the open link. */
+  get version(): number {
+    return this.#version;
+  }
+
   /** The open link, or null while there is none. */
   get link(): Link | null {
     return this.#link !== null && this.#link.usable ? this.#link : null;

@@ -163,12 +163,16 @@ export class OutgoingPeer implements OutgoingOwner {
   }
 
   opened(link: OutgoingLink): void {
-    const { clock, options } = this.#environment;
     this.#rivals.delete(link.process);
     for (const other of [this.control, this.bulk, this.#proxy])
       if (other.process !== link.process) other.link?.breakSoon("another process answers as that node");
     if (link.channel === "proxy" && link.link !== null) {
-      this.#proxySender = new ProxySender(link.link, frameType.proxyRequests, clock, options);
+      this.#proxySender = new ProxySender(
+        link.link,
+        frameType.proxyRequests,
+        this.#environment,
+        link.version,
+      );
     }
     this.#owner.opened(this.member.id, link.channel, link.process);
   }
@@ -183,8 +187,12 @@ export class OutgoingPeer implements OutgoingOwner {
   }
 
   frame(link: OutgoingLink, frame: Frame): string | null {
+    if (link === this.#proxy && this.#proxySender !== null)
+      return this.#proxySender.receive(frame, this.#proxyFrame);
     return this.#owner.frame(this.member.id, link.channel, frame);
   }
+
+  readonly #proxyFrame = (frame: Frame): string | null => this.#owner.frame(this.member.id, "proxy", frame);
 
   refusedAsRemoved(): void {
     this.#owner.refusedAsRemoved(this.member.id);

@@ -11,7 +11,8 @@
 //             u8 kind = 5, f64 requestId, u32 microseconds, u32 + bytes     a reply to a gateway, with its execution time
 //
 // The flags are 1 for noTouch, plus 2 or 4 for a report without or with the keys that were read (from feature level 10),
-// plus 8 for a client that sees all shards as one server, plus 16 if the sender knows no other shard (both from feature level 15).
+// plus 8 for a client that sees all shards as one server, plus 16 if the sender knows no other shard (both from feature level 15),
+// plus 32 for a gateway's client that has subscriptions or tracks keys (from feature level 18).
 // Numbers are little-endian; "u16 + user" is a length and that many bytes. Strings are byte strings (one char per byte,
 // below 256), written as those bytes: UTF-8 would double every byte from 128 on.
 
@@ -36,6 +37,8 @@ export interface ProxyRequest<Args = GivenArguments> {
   readonly seesOneServer?: true | undefined;
   /** As `Request.assumesOneShard`. */
   readonly assumesOneShard?: true | undefined;
+  /** As `Requester.getsPushes`. */
+  readonly getsPushes?: true | undefined;
   /** What the sender wants to be told before the reply (engine/call-report.ts); nothing when left out. */
   readonly report?: "denials" | "reads" | undefined;
   /** The name of the user whose permissions count; a byte string below 65,536 bytes. */
@@ -54,6 +57,12 @@ export interface ProxyClientClosed {
 
 export type ProxyRequestItem = ProxyRequest | ProxyClientClosed;
 
+/** A large reply whose bytes are made as they are taken, as in a `ReplyBuffer`. */
+export interface LazyBytes {
+  readonly sizeBytes: number;
+  flushTo(write: (chunk: Uint8Array) => number): boolean;
+}
+
 export type ProxyResponse =
   /** The whole reply in the request's protocol. */
   | {
@@ -62,6 +71,8 @@ export type ProxyResponse =
       readonly bytes: Uint8Array | ByteRange;
       /** How long the command took to execute. Only gateways are told. */
       readonly tookMs?: number | undefined;
+      /** For sending only: it stands in the place of `bytes`, which are empty, and belongs to the link from then on. */
+      readonly rest?: LazyBytes | undefined;
     }
   /** Surely not executed and never will be: it may be sent again, here or elsewhere. */
   | { readonly kind: "notExecuted"; readonly requestId: number }
@@ -88,6 +99,7 @@ export const timedReplyKind = 5;
 export const reportKinds = [undefined, "denials", "reads"] as const;
 export const oneServerFlag = 8;
 export const oneShardFlag = 16;
+export const pushesFlag = 32;
 const userBytesMax = 0xffff;
 const lengthMax = 0xffff_ffff;
 
@@ -129,7 +141,8 @@ export class ProxyBatch {
       (request.noTouch ? 1 : 0) +
         2 * reportKinds.indexOf(request.report) +
         (request.seesOneServer === true ? oneServerFlag : 0) +
-        (request.assumesOneShard === true ? oneShardFlag : 0),
+        (request.assumesOneShard === true ? oneShardFlag : 0) +
+        (request.getsPushes === true ? pushesFlag : 0),
     );
     this.#uint16(request.user.length);
     this.#bytesOf(request.user);
@@ -149,7 +162,7 @@ export class ProxyBatch {
     this.count++;
   }
 
-  /** Adds a response; the bytes of its reply are copied. */
+  /** Adds a response; the bytes of its reply are copied. If it has a `rest`, that has to follow the batch. */
   response(response: ProxyResponse): void {
     const bytes = "bytes" in response ? response.bytes : noBytes;
     assert(bytes.length <= lengthMax, "a reply is below 4 GB");
@@ -158,7 +171,7 @@ export class ProxyBatch {
     this.#uint8(tookMs === undefined ? responseKinds.indexOf(response.kind) : timedReplyKind);
     this.#double(response.requestId);
     if (tookMs !== undefined) this.#uint32(Math.min(lengthMax, Math.max(1, Math.round(1000 * tookMs))));
-    this.#uint32(bytes.length);
+    this.#uint32(bytes.length + (response.kind === "reply" ? (response.rest?.sizeBytes ?? 0) : 0));
     if (bytes instanceof ByteRange) writeBytes(this.#buffer, this.#size, bytes);
     else this.#buffer.set(bytes, this.#size);
     this.#size += bytes.length;

@@ -14,6 +14,7 @@ import {
   type ProxyRequest,
   type ProxyRequestItem,
   type ProxyResponse,
+  pushesFlag,
   reportKinds,
   requestKind,
   responseKinds,
@@ -83,6 +84,7 @@ function readRequestItem(reader: BodyReader, request: ReceivedRequest): ProxyReq
   request.report = reportKinds[(flags & ~routingFlags) >>> 1];
   request.seesOneServer = (flags & oneServerFlag) === 0 ? undefined : true;
   request.assumesOneShard = (flags & oneShardFlag) === 0 ? undefined : true;
+  request.getsPushes = (flags & pushesFlag) === 0 ? undefined : true;
   request.user = reader.text(reader.uint16(), request.user);
   return request;
 }
@@ -96,6 +98,7 @@ class ReceivedRequest implements ProxyRequest {
   noTouch = false;
   seesOneServer: true | undefined = undefined;
   assumesOneShard: true | undefined = undefined;
+  getsPushes: true | undefined = undefined;
   report: ProxyRequest["report"] = undefined;
   user = "";
   args: ProxyRequest["args"] = [];
@@ -158,7 +161,7 @@ function itemCount(fields: readonly HeaderField[], body: Uint8Array): number {
   return reader.error === null ? count : 0;
 }
 
-const routingFlags = oneServerFlag | oneShardFlag;
+const routingFlags = oneServerFlag | oneShardFlag | pushesFlag;
 
 function readTerm(reader: BodyReader): Term {
   const term = reader.id("term");

@@ -1,12 +1,37 @@
-// Collects the clients' traffic of one turn for one proxy link and sends it as one frame, within the link's limits.
+// One end of a forwarding link. It collects the clients' traffic of one turn, and sends it as one frame.
+//
+// From feature level 18 on, each client has its own flow control. What is large, or does not fit into the window (flow/flow-window.ts),
+// waits in a queue of its client, and the queues are sent in turn. So each client's items keep their order, but those of different
+// clients may pass each other. Items of no client, such as a gateway's views, are never passed. The frames for that:
+//
+//   proxyPart    [client id, offset, size of the message, number of its items] and bytes; size 0 withdraws the incomplete message
+//   proxyAck     [bytes in all bodies received]
+//   proxyPause   [client id, whether nothing is to be sent for it]
 
 import type { Clock } from "../base/clock.ts";
-import { framePrefixBytes, frameType } from "./frame.ts";
-import { headerBytesMax } from "./header-codec.ts";
+import { rulesAt } from "../base/level-rules.ts";
+import { type ClientQueue, takeFrom } from "./flow/client-queue.ts";
+import { PartReceiver } from "./flow/part-receiver.ts";
+import { PartSender, pushesId } from "./flow/part-sender.ts";
+import { type Frame, framePrefixBytes, frameType } from "./frame.ts";
+import { FieldReader, headerBytesMax } from "./header-codec.ts";
+import { levelOfVersion } from "./hello.ts";
 import type { Link } from "./link.ts";
-import { ProxyBatch, requestSizeBytes, responseHeadBytes } from "./proxy-codec.ts";
-import type { SentRequest, ProxyResponse } from "./proxy-codec.ts";
-import type { TransportOptions } from "./transport-options.ts";
+import {
+  ProxyBatch,
+  type ProxyResponse,
+  requestSizeBytes,
+  responseHeadBytes,
+  type SentRequest,
+} from "./proxy-codec.ts";
+import type { LinkEnvironment, TransportOptions } from "./transport-options.ts";
+
+/** Whose response it is. */
+export interface Recipient {
+  readonly clientId: number;
+  /** It must not pass the pushes that were sent before it. */
+  readonly followsPushes: boolean;
+}
 
 /**
  * A batch of requests of this size does not wait for the end of the turn. Responses always wait: before one leaves, the apply marker
@@ -14,42 +39,89 @@ import type { TransportOptions } from "./transport-options.ts";
  */
 const flushBytes = 256 * 1024;
 const frameOverheadBytes = framePrefixBytes + headerBytesMax;
+/** Half of the smallest window. */
+const unacknowledgedBytesMax = 32 * 1024;
+/** A link is dropped if its window has been full for so many response timeouts. */
+const stuckFactor = 30;
+
+type ItemsType = typeof frameType.proxyRequests | typeof frameType.proxyResponses;
 
 export class ProxySender {
   readonly #link: Link;
-  readonly #type: typeof frameType.proxyRequests | typeof frameType.proxyResponses;
+  readonly #type: ItemsType;
   readonly #clock: Clock;
   readonly #options: TransportOptions;
   readonly #batch = new ProxyBatch();
+  /** Both are null below feature level 18. */
+  readonly #parts: PartSender | null;
+  readonly #receiver: PartReceiver | null;
   #scheduled = false;
-  /** Requests accepted of which nothing has left. */
+  /** Of the requests in `#batch`. */
   #unsentRequestIds: number[] = [];
+  #receivedBytes = 0;
+  #acknowledgedBytes = 0;
+  #owesAcknowledgement = false;
+  /** When a part was last sent or received. */
+  #partMs = -Infinity;
+  /** Since when parts have waited for an acknowledgement. */
+  #waitingSinceMs = Infinity;
 
+  /** `version` is that of the link's peer protocol. */
   constructor(
     link: Link,
-    type: typeof frameType.proxyRequests | typeof frameType.proxyResponses,
-    clock: Clock,
-    options: TransportOptions,
+    type: ItemsType,
+    { clock, options }: Pick<LinkEnvironment, "clock" | "options">,
+    version: number,
   ) {
+    const { controlsFlow } = rulesAt(levelOfVersion(version));
+    // One message of any size leaves space for those of other clients.
+    const begunBytesMax = 2 * options.frameBytesMax + flushBytes;
     this.#link = link;
     this.#type = type;
     this.#clock = clock;
     this.#options = options;
+    this.#parts = controlsFlow ? new PartSender(link, begunBytesMax) : null;
+    this.#receiver = controlsFlow ? new PartReceiver(begunBytesMax) : null;
+  }
+
+  /** When a large request or reply last advanced on this link, on the monotonic clock. */
+  get progressMs(): number {
+    return Math.max(this.#partMs, this.#link.transferMs);
+  }
+
+  /** Whether a large reply to the client has begun to arrive. */
+  isReceiving(clientId: number): boolean {
+    return this.#receiver?.isReceiving(clientId) === true;
+  }
+
+  /** The bytes that an item for the client would wait behind. */
+  queuedBytesOf(clientId: number): number {
+    return this.#parts?.queuedBytesOf(clientId) ?? this.#link.queuedBytes;
   }
 
   /** False when there is no room: the request surely has not been sent. */
   request(request: SentRequest): boolean {
-    if (!this.#hasRoom(requestSizeBytes(request))) return false;
-    this.#batch.request(request);
-    this.#unsentRequestIds.push(request.requestId);
+    const { clientId, requestId } = request;
+    const sizeBytes = requestSizeBytes(request);
+    if (!this.#link.usable || frameOverheadBytes + sizeBytes > this.#options.frameBytesMax) return false;
+    const queue = clientId === 0 ? null : this.#queueFor(clientId, sizeBytes);
+    if (queue === null ? !this.#hasRoom(sizeBytes) : !this.#fits(queue.sizeBytes, sizeBytes)) return false;
+    (queue?.batch ?? this.#batch).request(request);
+    if (queue === null) this.#unsentRequestIds.push(requestId);
+    else queue.added({ requestId });
     this.#schedule();
     return true;
   }
 
   clientClosed(clientId: number): void {
     if (!this.#link.usable) return;
-    this.#batch.clientClosed(clientId);
+    (this.#queueFor(clientId, 0)?.batch ?? this.#batch).clientClosed(clientId);
     this.#schedule();
+  }
+
+  /** Asks the other end to hold back the client's responses, or to continue with them. */
+  pause(clientId: number, isPaused: boolean): void {
+    if (this.#parts !== null) this.#link.send(frameType.proxyPause, [clientId, isPaused]);
   }
 
   /**
@@ -57,39 +129,115 @@ export class ProxySender {
    * that would never come, and learns so that the outcome is unknown. It is told the same about a reply too large for
    * any frame.
    */
-  response(response: ProxyResponse): boolean {
-    const sizeBytes = responseHeadBytes + ("bytes" in response ? response.bytes.length : 0);
-    if (response.kind === "reply" && frameOverheadBytes + sizeBytes > this.#options.frameBytesMax) {
-      return this.response({ kind: "unknownOutcome", requestId: response.requestId });
-    }
-    if (!this.#hasRoom(sizeBytes)) {
-      this.#link.breakSoon("the other node does not read its replies");
+  response(response: ProxyResponse, to?: Recipient): boolean {
+    const rest = response.kind === "reply" ? response.rest : undefined;
+    const sizeBytes =
+      responseHeadBytes + ("bytes" in response ? response.bytes.length : 0) + (rest?.sizeBytes ?? 0);
+    if (response.kind === "reply" && frameOverheadBytes + sizeBytes > this.#options.frameBytesMax)
+      return this.response({ kind: "unknownOutcome", requestId: response.requestId }, to);
+    const queue = to === undefined ? null : this.#queueFor(to.clientId, sizeBytes, to.followsPushes);
+    if (queue === null ? !this.#hasRoom(sizeBytes) : this.#isStuck) {
+      this.breakLink("the other node does not read its replies");
       return false;
     }
-    this.#batch.response(response);
+    if (queue !== null) this.#enqueue(queue, response, to!.followsPushes);
+    else this.#batch.response(rest === undefined ? response : withRestTaken(response));
     this.#schedule();
     return true;
+  }
+
+  /** The client has gone, so its responses that wait are not sent. */
+  drop(clientId: number): void {
+    this.#parts?.drop(clientId);
+  }
+
+  breakLink(reason: string): void {
+    this.#link.breakSoon(reason);
   }
 
   /** The requests that were accepted and never will be sent, once the link has ended. */
   takeUnsentRequestIds(): readonly number[] {
     const ids = this.#unsentRequestIds;
     this.#unsentRequestIds = [];
-    return ids;
+    return [...ids, ...(this.#parts?.requestIds ?? [])];
+  }
+
+  /** To be given every frame of the link. It handles those of flow control, and passes all others and each complete message to `deliver`. */
+  receive(frame: Frame, deliver: (frame: Frame) => string | null): string | null {
+    if (this.#parts === null || this.#receiver === null) return deliver(frame);
+    const otherType =
+      this.#type === frameType.proxyRequests ? frameType.proxyResponses : frameType.proxyRequests;
+    if (frame.type === frameType.proxyAck || frame.type === frameType.proxyPause)
+      return this.#control(this.#parts, frame);
+    if (frame.type === otherType) this.#received(frame.body.length, false);
+    if (frame.type !== frameType.proxyPart) return deliver(frame);
+    this.#received(frame.body.length, true);
+    const message = this.#receiver.take(frame);
+    if (typeof message === "string") return `a malformed part: ${message}`;
+    return message === null ? null : deliver({ type: otherType, ...message });
+  }
+
+  #control(parts: PartSender, { fields, type }: Frame): string | null {
+    const reader = new FieldReader(fields);
+    const number = reader.count("number");
+    const isPaused = type === frameType.proxyPause && reader.boolean("pause");
+    reader.end();
+    if (reader.error !== null) return `malformed flow control: ${reader.error}`;
+    if (type === frameType.proxyPause) parts.queueOf(number).isPaused = isPaused;
+    else if (parts.window.acknowledge(number, this.#clock.monotonicMs())) this.#waitingSinceMs = Infinity;
+    else return "an acknowledgement of bytes that were not sent";
+    if (!parts.isEmpty) this.#schedule();
+    return null;
+  }
+
+  #received(bytes: number, isPart: boolean): void {
+    this.#receivedBytes += bytes;
+    if (isPart) this.#partMs = this.#clock.monotonicMs();
+    else if (this.#receivedBytes - this.#acknowledgedBytes < unacknowledgedBytesMax) return;
+    this.#owesAcknowledgement = true;
+    this.#schedule();
+  }
+
+  /** Null if the item goes into the batch. */
+  #queueFor(clientId: number, sizeBytes: number, followsPushes = false): ClientQueue | null {
+    const parts = this.#parts;
+    if (parts === null || !this.#link.usable) return null;
+    const isBehindPushes = followsPushes && parts.queuedBytesOf(pushesId) > 0;
+    if (!isBehindPushes && parts.mayPass(clientId, sizeBytes, this.#batch.sizeBytes)) return null;
+    const queue = parts.queueOf(clientId);
+    // Earlier items must not wait for the end of a large one.
+    if (sizeBytes > unacknowledgedBytesMax) queue.seal();
+    return queue;
+  }
+
+  #enqueue(queue: ClientQueue, response: ProxyResponse, followsPushes: boolean): void {
+    const parts = this.#parts!;
+    const before = queue.sizeBytes;
+    queue.batch.response(response);
+    queue.added({
+      pushedBytes: followsPushes ? parts.pushedBytes : 0,
+      rest: response.kind === "reply" ? response.rest : undefined,
+    });
+    if (queue.clientId === pushesId) parts.pushedBytes += queue.sizeBytes - before;
+  }
+
+  get #isStuck(): boolean {
+    return this.#clock.monotonicMs() - this.#waitingSinceMs > stuckFactor * this.#options.responseTimeoutMs;
   }
 
   #hasRoom(sizeBytes: number): boolean {
     if (!this.#link.usable) return false;
-    const frameBytes = frameOverheadBytes + sizeBytes;
-    if (frameBytes > this.#options.frameBytesMax) return false;
-    if (frameBytes + this.#batch.sizeBytes > this.#options.frameBytesMax) this.#flush();
-    const waiting = this.#link.queuedBytes + this.#batch.sizeBytes;
-    return waiting === 0 || waiting + sizeBytes <= this.#options.proxyQueueBytesMax;
+    if (frameOverheadBytes + sizeBytes + this.#batch.sizeBytes > this.#options.frameBytesMax) this.#flush();
+    return this.#fits(this.#link.queuedBytes + this.#batch.sizeBytes, sizeBytes);
+  }
+
+  #fits(waitingBytes: number, sizeBytes: number): boolean {
+    return waitingBytes === 0 || waitingBytes + sizeBytes <= this.#options.proxyQueueBytesMax;
   }
 
   #schedule(): void {
     if (this.#batch.sizeBytes >= flushBytes && this.#type === frameType.proxyRequests) this.#flush();
-    if (this.#scheduled || this.#batch.count === 0) return;
+    if (this.#scheduled) return;
     this.#scheduled = true;
     this.#clock.endOfTurn(this.#endOfTurn);
   }
@@ -97,12 +245,28 @@ export class ProxySender {
   readonly #endOfTurn = (): void => {
     this.#scheduled = false;
     this.#flush();
+    if (this.#owesAcknowledgement) {
+      this.#owesAcknowledgement = false;
+      this.#link.send(frameType.proxyAck, [(this.#acknowledgedBytes = this.#receivedBytes)]);
+    }
+    const parts = this.#parts;
+    if (parts === null || parts.isEmpty || !this.#link.usable) return;
+    const nowMs = this.#clock.monotonicMs();
+    if (parts.send(nowMs)) this.#partMs = nowMs;
+    if (parts.window.transitBytes >= parts.window.sizeBytes)
+      this.#waitingSinceMs = Math.min(this.#waitingSinceMs, nowMs);
   };
 
   #flush(): void {
     if (this.#batch.count === 0 || !this.#link.usable) return;
-    const count = this.#batch.count;
+    const { count, sizeBytes } = this.#batch;
     this.#unsentRequestIds = [];
+    this.#parts?.window.sent(sizeBytes);
     this.#link.send(this.#type, [count], [this.#batch.take()]);
   }
+}
+
+function withRestTaken(response: ProxyResponse): ProxyResponse {
+  if (response.kind !== "reply" || response.rest === undefined) return response;
+  return { ...response, bytes: takeFrom(response.rest, Infinity), rest: undefined };
 }

@@ -23,7 +23,7 @@ import {
 import type { ProxySession } from "./incoming-link.ts";
 import { Link, type LinkOwner } from "./link.ts";
 import { PeerTrace } from "./peer-trace.ts";
-import type { FrameItems, ProxyRequestItem, ProxyResponse, SentRequest } from "./proxy-codec.ts";
+import type { FrameItems, ProxyRequestItem, ProxyResponse } from "./proxy-codec.ts";
 import { decodeRequests, decodeResponses } from "./proxy-decoder.ts";
 import { ProxySender } from "./proxy-sender.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
@@ -140,13 +140,11 @@ export class RemoteShardLinks {
     return this.#byNumber.get(to)?.lastFailure ?? "";
   }
 
-  /** False if the request was certainly not sent and will not be; the link is then opened if necessary. */
-  send(to: number, request: SentRequest): boolean {
-    return this.#byNumber.get(to)?.send(request) === true;
-  }
-
-  closeClient(to: number, clientId: number): void {
-    this.#byNumber.get(to)?.sender?.clientClosed(clientId);
+  /** Null while the link is not open; it is then opened. */
+  senderTo(to: number): ProxySender | null {
+    const outgoing = this.#byNumber.get(to);
+    outgoing?.open();
+    return outgoing?.sender ?? null;
   }
 
   /** As `Transport.refusal`, for a node of another shard. */
@@ -250,11 +248,6 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
     return levelOfVersion(this.#version);
   }
 
-  send(request: SentRequest): boolean {
-    this.open();
-    return this.sender?.request(request) === true;
-  }
-
   open(): void {
     this.usedMs = this.#environment.clock.monotonicMs();
     if (this.sender === null) this.#connect();
@@ -288,7 +281,7 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
     this.isTooOld = false;
     const link = new Link(connection, { clock, frameBytesMax, heartbeats, trace }, this);
     this.link = link;
-    this.sender = new ProxySender(link, frameType.proxyRequests, clock, options);
+    this.sender = new ProxySender(link, frameType.proxyRequests, this.#environment, this.#version);
     logger.verbose(`${this.#name} connected`);
     clock.endOfTurn(() => this.#listener.changed());
     return link;
@@ -309,15 +302,21 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   }
 
   frame(frame: Frame): string | null {
+    return this.sender?.receive(frame, this.#deliver) ?? null;
+  }
+
+  readonly #deliver = (frame: Frame): string | null => {
     if (frame.type === frameType.alive) return null;
     if (frame.type !== frameType.proxyResponses) return `frame type ${frame.type} from another shard`;
     const responses = decodeResponses(frame.fields, frame.body);
     if (typeof responses === "string") return `malformed proxy responses: ${responses}`;
     this.#listener.responses(this.number, responses);
     return null;
-  }
+  };
 
   closed(reason: string): void {
+    // The node may come back as a newer build.
+    this.#version = peerVersionOf(this.#environment.featureLevel);
     this.#environment.logger[reason === unneeded ? "verbose" : "notice"](`${this.#name} lost: ${reason}`);
     const unsent = this.sender?.takeUnsentRequestIds() ?? [];
     this.link = null;
@@ -341,12 +340,13 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
 export class RemoteShardSession implements ProxySession, LinkOwner {
   readonly from: NodeId;
   readonly link: Link;
-  readonly #sender: ProxySender;
+  readonly isOfOtherShard = true;
+  readonly sender: ProxySender;
   readonly #owner: { requests(items: FrameItems<ProxyRequestItem>): void; closed(): void };
 
   constructor(
     connection: Connection,
-    hello: Pick<Hello, "from">,
+    hello: Pick<Hello, "from" | "version">,
     {
       clock,
       heartbeats,
@@ -360,25 +360,25 @@ export class RemoteShardSession implements ProxySession, LinkOwner {
     const { frameBytesMax } = options;
     const trace = new PeerTrace(logger, hello.from);
     this.link = new Link(connection, { clock, frameBytesMax, heartbeats, trace }, this);
-    this.#sender = new ProxySender(this.link, frameType.proxyResponses, clock, options);
+    this.sender = new ProxySender(this.link, frameType.proxyResponses, { clock, options }, hello.version);
   }
 
   get open(): boolean {
     return this.link.usable;
   }
 
-  respondElsewhere(response: ProxyResponse): boolean {
-    return this.#sender.response(response);
+  frame(frame: Frame): string | null {
+    return this.sender.receive(frame, this.#deliver);
   }
 
-  frame(frame: Frame): string | null {
+  readonly #deliver = (frame: Frame): string | null => {
     if (frame.type === frameType.alive) return null;
     if (frame.type !== frameType.proxyRequests) return `frame type ${frame.type} from another shard`;
     const items = decodeRequests(frame.fields, frame.body);
     if (typeof items === "string") return `malformed proxy requests: ${items}`;
     this.#owner.requests(items);
     return null;
-  }
+  };
 
   closed(): void {
     this.#owner.closed();

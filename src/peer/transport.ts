@@ -38,7 +38,8 @@ import type { FramedMessage } from "./message-codec.ts";
 import { OutgoingPeer } from "./outgoing-peer.ts";
 import type { PeerOwner, PeerStatistics } from "./outgoing-peer.ts";
 import { decodeRequests, decodeResponses } from "./proxy-decoder.ts";
-import type { FrameItems, ProxyRequestItem, ProxyResponse, SentRequest } from "./proxy-codec.ts";
+import type { FrameItems, ProxyRequestItem, ProxyResponse } from "./proxy-codec.ts";
+import type { ProxySender } from "./proxy-sender.ts";
 import { decodeAnswer, decodeQuestion, encodeAnswer, encodeQuestion } from "./read-index-codec.ts";
 import type { ReadIndexAnswer, ReadIndexQuestion } from "./read-index-codec.ts";
 import { ReportChannel, type ReportListener } from "./report-channel.ts";
@@ -374,20 +375,9 @@ export class Transport {
     say(this.#incoming.get(id, "control")?.link, answer);
   }
 
-  /** False means surely not sent. True means that an answer or `proxyLinkDown` will follow. */
-  sendProxyRequest(to: NodeId, request: SentRequest): boolean {
-    return this.#members.get(to)?.proxySender?.request(request) ?? false;
-  }
-
-  /** Tells the node to which a client's requests were passed that nobody waits for their answers. */
-  sendProxyClientClosed(to: NodeId, clientId: number): void {
-    this.#members.get(to)?.proxySender?.clientClosed(clientId);
-  }
-
-  /** The reply's bytes are copied. False when the session has ended, or ends now because too much waits in it. */
-  sendProxyResponse(session: ProxySession, response: ProxyResponse): boolean {
-    const incoming = this.#incoming.get(session.from, "proxy");
-    return incoming === session && incoming.sender.response(response);
+  /** Null while the proxy link is not open. A request that it takes is followed by an answer or by `proxyLinkDown`. */
+  proxySenderTo(to: NodeId): ProxySender | null {
+    return this.#members.get(to)?.proxySender ?? null;
   }
 
   /** Asks a leader for a read index. False when the question cannot leave; else an answer or `proxyLinkDown` follows. */

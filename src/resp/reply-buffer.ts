@@ -18,6 +18,7 @@ import { assert } from "../base/assert.ts";
 import { type ByteRange, writeBytes } from "../base/byte-range.ts";
 import { bufferOf, bytesOf } from "../base/byte-strings.ts";
 import { freeBytes } from "../base/free-bytes.ts";
+import { lastingCopyOf } from "../base/lasting-bytes.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
 import type { Reply } from "./reply.ts";
 import { workErrors } from "./work-errors.ts";
@@ -251,7 +252,7 @@ export class ReplyBuffer implements Reply {
   /** As `appendRaw`, for bytes that are always copied. */
   appendCopy(encoded: ByteRange): void {
     const { bytes, from, length } = encoded;
-    if (length >= chunkBytes) return this.appendRaw(new Uint8Array(bytes.subarray(from, from + length)));
+    if (length >= chunkBytes) return this.appendRaw(lastingCopyOf(bytes.subarray(from, from + length)));
     this.#reserve(length);
     writeBytes(this.#open, this.#to, encoded);
     this.#to += length;
@@ -464,6 +465,17 @@ export class ReplyBuffer implements Reply {
     if (this.#queuedBytes <= this.#bytesMax) return;
     this.#dropPending();
     this.#isTooLarge = true;
+  }
+
+  /** Moves all that is pending to a new buffer, without copying or encoding its large parts. Nothing of it has been flushed. */
+  detach(): ReplyBuffer {
+    const detached = new ReplyBuffer(Infinity);
+    detached.appendBuffer(this);
+    this.#dropPending();
+    this.#isTooLarge = false;
+    this.#open = emptyBuffer;
+    this.#from = this.#to = 0;
+    return detached;
   }
 
   #dropPending(): void {

@@ -34,6 +34,8 @@ export interface RouterOptions {
   readonly local: LocalNode | null;
   readonly config: Config;
   readonly clock: Clock;
+  /** That of an earlier router, which this one replaces. */
+  readonly pause?: Pause | undefined;
 }
 
 export class Router {
@@ -49,7 +51,7 @@ export class Router {
     this.#commands = options.commands;
     this.#node = options.node;
     this.#local = options.local;
-    this.pause = new Pause(options.clock, (untilMs) => options.local?.pauseExpiry(untilMs));
+    this.pause = options.pause ?? new Pause(options.clock, (untilMs) => options.local?.pauseExpiry(untilMs));
     this.#catchUp = new CatchUpWaits(options.node);
     this.#routing = new ClientRouting(options.node, options.config);
     this.#data = new DataRouter(options, this.#routing);

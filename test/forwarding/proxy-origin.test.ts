@@ -50,13 +50,18 @@ class Origin {
     },
   };
   readonly proxy = new ProxyOrigin({
-    send: (to, request) => {
-      const isSent = this.linkIsOpen && this.roomFor-- > 0;
-      if (isSent) this.sent.push({ ...request });
-      this.#sentTo.set(request.requestId, to);
-      return isSent;
-    },
-    closeClient: (_to, clientId) => void this.closed.push(clientId),
+    senderTo: (to) => ({
+      request: (request) => {
+        const isSent = this.linkIsOpen && this.roomFor-- > 0;
+        if (isSent) this.sent.push({ ...request });
+        this.#sentTo.set(request.requestId, to);
+        return isSent;
+      },
+      clientClosed: (clientId) => void this.closed.push(clientId),
+      isReceiving: () => false,
+      pause: () => undefined,
+      progressMs: -Infinity,
+    }),
     levelOf: () => featureLevel,
     node: 3,
     firstId: 1000,

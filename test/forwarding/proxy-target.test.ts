@@ -23,7 +23,10 @@ class Target {
   /** A key whose slot is another shard's. */
   foreign = "";
   /** Whose clients' commands come. */
-  session: ProxySession = { from: 3, open: true };
+  session: ProxySession = {
+    ...{ from: 3, open: true, isOfOtherShard: false },
+    sender: { response: (response) => this.responses.push(textOf(response)) > 0, drop: () => undefined },
+  };
   readonly definitions = new Definitions();
   readonly users = new Users(this.definitions, commands);
   readonly submitted: Request[] = [];
@@ -54,10 +57,6 @@ class Target {
       if (!this.takesWrites) return false;
       request.requester.pendingWrites++;
       this.submitted.push(request);
-      return true;
-    },
-    send: (_session, response) => {
-      this.responses.push(textOf(response));
       return true;
     },
   });
@@ -226,9 +225,7 @@ describe("ProxyTarget", () => {
 
   test("tells a node of another shard where that is", () => {
     const target = new Target();
-    const respondElsewhere = (response: ProxyResponse): boolean =>
-      target.responses.push(textOf(response)) > 0;
-    target.session = { from: 3, open: true, respondElsewhere };
+    target.session = { ...target.session, isOfOtherShard: true };
     target.foreign = "b";
     target.take("SET a 1", "GET b", "GET b");
     target.answer("OK");

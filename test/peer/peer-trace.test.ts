@@ -29,7 +29,7 @@ test("a message is told by both nodes, with its direction", () => {
   b.transport.send({ ...appendEntriesResponse(2, 1), success: false, rejectedIndex: 10, term: 5 });
   const rejection = "AppendEntriesResponse term 5, rejects entries after 10: term 3 is stale, round 1";
   expect(said()).toEqual([[`From node 2: ${rejection}`], [`To node 1: ${rejection}`]]);
-  a.transport.sendProxyRequest(2, proxyRequest(7, ["SET", "k", "secret"]));
+  a.transport.proxySenderTo(2)?.request(proxyRequest(7, ["SET", "k", "secret"]));
   const command = "1 client command, request 7, 56 bytes";
   expect(said()).toEqual([[`To node 2: ${command}`], [`From node 1: ${command}`]]);
 });

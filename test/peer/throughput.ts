@@ -75,8 +75,7 @@ function answer(): void {
       message: (message) => void transport.send(appendEntriesResponse(2, message.from)),
       proxyRequests: (session, items) => {
         items.forEach(({ kind, requestId }) => {
-          if (kind === "request")
-            transport.sendProxyResponse(session, { kind: "reply", requestId, bytes: ok });
+          if (kind === "request") session.sender.response({ kind: "reply", requestId, bytes: ok });
         });
       },
     },
@@ -201,7 +200,7 @@ async function ask(port: number): Promise<void> {
   } as const;
   const args = ["SET", "key:000000000001", "x".repeat(64)];
   const perSecond = await measure(ready, 200_000, 200, () =>
-    transport.sendProxyRequest(2, { ...request, requestId: requestId++, args }),
+    transport.proxySenderTo(2)?.request({ ...request, requestId: requestId++, args }),
   );
   line("proxied SETs and replies, 200 under way", perSecond, "/s");
   transport.stop();

@@ -341,7 +341,7 @@ describe("links opened twice", () => {
 
   test("a proxy session ends with its link: no answer reaches the newer one", () => {
     const { a, b } = world.pair();
-    a.transport.sendProxyRequest(2, proxyRequest(1));
+    a.transport.proxySenderTo(2)?.request(proxyRequest(1));
     world.clock.advance(10);
     const { session } = b.listener.requests[0]!;
     a.transport.stop();
@@ -350,7 +350,7 @@ describe("links opened twice", () => {
     world.clock.advance(50);
     expect(b.listener.events).toContain("session of 1 closed");
     expect(session.open).toBeFalse();
-    expect(b.transport.sendProxyResponse(session, { kind: "notExecuted", requestId: 1 })).toBeFalse();
+    expect(session.sender.response({ kind: "notExecuted", requestId: 1 })).toBeFalse();
     world.clock.advance(50);
     expect(reborn.listener.responses).toEqual([]);
   });
@@ -359,7 +359,7 @@ describe("links opened twice", () => {
 describe("members", () => {
   test("that move are connected to at their new address", () => {
     const { a, b } = world.pair();
-    a.transport.sendProxyRequest(2, proxyRequest(1));
+    a.transport.proxySenderTo(2)?.request(proxyRequest(1));
     world.clock.advance(10);
     const moved = world.node({ id: 2, port: 22 });
     a.transport.setMembers([moved.member]);
@@ -422,7 +422,7 @@ describe("members", () => {
     a.transport.setMembers([a.member]);
     world.clock.advance(100);
     expect(a.transport.statistics(2)).toBeNull();
-    expect(a.transport.sendProxyRequest(2, proxyRequest(1))).toBeFalse();
+    expect(a.transport.proxySenderTo(2)).toBeNull();
     // Half of the removal: the node that leaves may be the leader that commits it.
     expect(b.transport.send(heartbeat(2, 1))).toBeTrue();
     expect(a.transport.sendRemovedNotice(2, 17)).toBeTrue();

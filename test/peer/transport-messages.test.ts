@@ -205,7 +205,7 @@ describe("a reader that does not read", () => {
     const { a } = world.pair({ proxyQueueBytesMax: 100_000, responseTimeoutMs: 1_000_000 });
     world.network.clogged.add(world.connectionOf("proxy").other!);
     let accepted = 0;
-    while (a.transport.sendProxyRequest(2, proxyRequest(accepted, ["SET", "k", "x".repeat(1000)]))) {
+    while (a.transport.proxySenderTo(2)?.request(proxyRequest(accepted, ["SET", "k", "x".repeat(1000)]))) {
       accepted++;
       if (accepted % 10 === 0) world.clock.advance(1);
     }
@@ -215,14 +215,12 @@ describe("a reader that does not read", () => {
 
   test("loses its proxy link when the answers it leaves unread are too many", () => {
     const { a, b } = world.pair({ proxyQueueBytesMax: 100_000, responseTimeoutMs: 1_000_000 });
-    a.transport.sendProxyRequest(2, proxyRequest(1));
+    a.transport.proxySenderTo(2)?.request(proxyRequest(1));
     world.clock.advance(10);
     const { session } = b.listener.requests[0]!;
     world.network.clogged.add(world.connectionOf("proxy"));
     let sent = 0;
-    while (
-      b.transport.sendProxyResponse(session, { kind: "reply", requestId: 1, bytes: Buffer.alloc(20_000) })
-    ) {
+    while (session.sender.response({ kind: "reply", requestId: 1, bytes: Buffer.alloc(20_000) })) {
       world.clock.advance(1);
       sent++;
     }

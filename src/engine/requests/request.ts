@@ -31,6 +31,10 @@ export interface Requester {
   readonly noTouch: boolean;
   /** When bytes last came from it, on the monotonic clock; undefined if that is not recorded. */
   readonly lastActiveAtMs?: number;
+  /** It has subscriptions or tracks keys, so its replies must not pass the messages that were published before them. */
+  readonly getsPushes?: boolean;
+  /** It has left so many replies unread that no more should be sent. */
+  readonly isOutputFull?: boolean;
   /** Nobody reads the answers any more. */
   readonly isClosed: boolean;
   /**

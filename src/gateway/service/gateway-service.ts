@@ -75,6 +75,11 @@ export class GatewayService {
     if (version < peerVersionOf(gatewaysLevel) || version > peerVersionOf(featureLevel))
       return refusals.version(peerVersionOf(featureLevel));
     if (member === null || this.#isStopped) return errors.noCluster;
+    // A relayed link has the version that the gateway names here.
+    const wantedLevel =
+      to === 0 || to === member.id ? featureLevel : (member.transport.levelOf(to) ?? member.level);
+    if (version > peerVersionOf(Math.max(gatewaysLevel, wantedLevel)))
+      return refusals.version(peerVersionOf(Math.max(gatewaysLevel, wantedLevel)));
     if (member.members.length === 0) return errors.noClusterJoining;
     if (clusterId !== "" && clusterId !== node.clusterId) return refusals.cluster;
     if (to !== 0 && to !== member.id && member.memberOf(to) === undefined) return refusals.target;

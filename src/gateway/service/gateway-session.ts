@@ -18,9 +18,11 @@ import type { ClusterNode } from "../../node/cluster-node.ts";
 import type { TargetSession } from "../../forwarding/proxy-target.ts";
 import { outcomesWord } from "../../forwarding/kept-replies.ts";
 import type { Connection } from "../../peer/connection.ts";
+import { pushesId } from "../../peer/flow/part-sender.ts";
 import type { Hello } from "../../peer/hello.ts";
 import type { Link } from "../../peer/link.ts";
-import type { FrameItems, ProxyRequest, ProxyRequestItem, ProxyResponse } from "../../peer/proxy-codec.ts";
+import type { FrameItems, ProxyRequest, ProxyRequestItem } from "../../peer/proxy-codec.ts";
+import type { ProxySender, Recipient } from "../../peer/proxy-sender.ts";
 import { RemoteShardSession } from "../../peer/remote-shard-links.ts";
 import type { LinkEnvironment } from "../../peer/transport-options.ts";
 import { errors } from "../../resp/errors.ts";
@@ -34,7 +36,7 @@ import { optionOfOneNodeIn, withoutSecrets } from "./configuration-calls.ts";
 import { GatewaySubscriptions } from "./gateway-subscriptions.ts";
 import { LocalCalls } from "./local-calls.ts";
 import { askOutcomes } from "./lost-outcomes.ts";
-import type { MemberViews } from "./member-view.ts";
+import { hasHistory, type MemberViews } from "./member-view.ts";
 import type { MessageBacklog } from "./message-backlog.ts";
 import { ProvenUsers } from "./proven-users.ts";
 import { PushedChanges, type PushedChangesOptions } from "./pushed-changes.ts";
@@ -73,6 +75,7 @@ export class GatewaySession implements TargetSession {
   /** What the gateway has said of itself. */
   status = { clientCount: 0, version: "" };
   readonly gateway = this;
+  readonly isOfOtherShard = true;
   readonly #environment: SessionEnvironment;
   readonly #frames: RemoteShardSession;
   readonly #subscriptions: GatewaySubscriptions;
@@ -86,7 +89,7 @@ export class GatewaySession implements TargetSession {
     this.hello = hello;
     this.from = gatewayIdMin + Number.parseInt(passwordHash(hello.process ?? "").slice(0, 10), 16);
     this.openedMs = clock.monotonicMs();
-    this.#frames = new RemoteShardSession(connection, this, environment, {
+    this.#frames = new RemoteShardSession(connection, { ...hello, from: this.from }, environment, {
       requests: (items) => this.#receive(items),
       closed: () => this.#closed(),
     });
@@ -97,7 +100,7 @@ export class GatewaySession implements TargetSession {
     this.changes = new PushedChanges({
       ...environment,
       subscriptions: this.#subscriptions,
-      queuedBytes: () => this.link.queuedBytes,
+      queuedBytes: () => this.sender.queuedBytesOf(pushesId),
     });
   }
 
@@ -111,8 +114,8 @@ export class GatewaySession implements TargetSession {
     return via === 0 ? gatewayAddressOf(address, this.link.remoteAddress) : address;
   }
 
-  respondElsewhere(response: ProxyResponse): boolean {
-    return this.#frames.respondElsewhere(response);
+  get sender(): ProxySender {
+    return this.#frames.sender;
   }
 
   /** As in `TargetSession`. The stand-in checks a client's command against its user's permissions. */
@@ -167,7 +170,8 @@ export class GatewaySession implements TargetSession {
     const { member, node } = this.#environment;
     const [word, ...words] = request.args;
     const [first = "", second = ""] = words;
-    const answer = (texts: readonly string[]): void => this.#answer(request.requestId, texts);
+    const answer = (texts: readonly string[]): void =>
+      this.#answer(request.requestId, texts, recipientOf(word));
     switch (word) {
       case "status":
         this.status = {
@@ -185,6 +189,10 @@ export class GatewaySession implements TargetSession {
         return this.#flushSoon();
       case "sync":
         return this.#whenCurrent(request, () => yes);
+      case "history":
+        return hasHistory(member, words)
+          ? answer(yes)
+          : this.#whenCurrent(request, () => (hasHistory(member, words) ? yes : no));
       case "follow": {
         const index = parseSafeInteger(first) ?? -1;
         const kinds = second === "all" ? "all" : "local";
@@ -227,15 +235,18 @@ export class GatewaySession implements TargetSession {
   }
 
   /** Answers once this node has confirmed that it leads, after the pushes that are due. Otherwise the request is returned. */
-  #whenCurrent({ requestId }: Pick<ProxyRequest, "requestId">, textsOf: () => readonly string[]): void {
+  #whenCurrent(
+    { args: [word], requestId }: ProxyRequest<readonly string[]>,
+    textsOf: () => readonly string[],
+  ): void {
     const { member, node } = this.#environment;
     const answer = (hasCaughtUp: boolean): void => {
       if (!this.open) return;
       if (!hasCaughtUp || member.disposition !== "serve")
-        return void this.respondElsewhere({ kind: "notExecuted", requestId });
+        return void this.sender.response({ kind: "notExecuted", requestId });
       const texts = textsOf();
       this.#flush();
-      this.#answer(requestId, texts);
+      this.#answer(requestId, texts, recipientOf(word));
     };
     // A client's next command has to see the eviction that its write has caused, too.
     const confirm = (): void => void (node.catchUp(answer) || answer(member.raft.leaseEndMs === Infinity));
@@ -275,7 +286,7 @@ export class GatewaySession implements TargetSession {
   #call(request: ProxyRequest<readonly string[]>): void {
     const { commands, member } = this.#environment;
     const { args, dbIndex, requestId, user } = request;
-    if (member.disposition !== "serve") return void this.respondElsewhere({ kind: "notExecuted", requestId });
+    if (member.disposition !== "serve") return void this.sender.response({ kind: "notExecuted", requestId });
     const found = commands.lookup(args.length === 0 ? [""] : args);
     if (found.kind === "error") return this.#fail(requestId, found.text);
     if (this.users.user(user) === null) return this.#fail(requestId, errors.noAuth);
@@ -293,16 +304,16 @@ export class GatewaySession implements TargetSession {
     this.#calls.begin(requestId, readsOptions ? { ...request, protocol: 2 } : request, (encoded) => {
       const bytes = readsOptions ? withoutSecrets(encoded) : encoded;
       this.#flush();
-      this.respondElsewhere({ kind: "reply", requestId, bytes });
+      this.sender.response({ kind: "reply", requestId, bytes }, { clientId: requestId, followsPushes: true });
     });
   }
 
-  #answer(requestId: number, texts: readonly string[]): void {
-    if (this.open) this.respondElsewhere({ kind: "reply", requestId, bytes: encodedTexts(texts) });
+  #answer(requestId: number, texts: readonly string[], to?: Recipient): void {
+    if (this.open) this.sender.response({ kind: "reply", requestId, bytes: encodedTexts(texts) }, to);
   }
 
   #fail(requestId: number, error: string): void {
-    this.respondElsewhere({ kind: "reply", requestId, bytes: bytesOf(errorReply(error)) });
+    this.sender.response({ kind: "reply", requestId, bytes: bytesOf(errorReply(error)) });
   }
 
   #closed(): void {
@@ -312,6 +323,13 @@ export class GatewaySession implements TargetSession {
     if (!member.isStopped) member.proxyTarget.sessionClosed(this);
     closed(this);
   }
+}
+
+/** Pushes keep their order with the replies that say which of them have been sent. All other replies pass them. */
+function recipientOf(word: string | undefined): Recipient | undefined {
+  return ["follow", "subscribe", "sync", "track"].includes(word ?? "")
+    ? { clientId: pushesId, followsPushes: false }
+    : undefined;
 }
 
 /** The address of a gateway that has said `said`, which is its port, and connects from `host`. */

@@ -1,16 +1,29 @@
 // Describes a member to gateways, and tells when that description has changed.
 
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { Config } from "../../config/config.ts";
 import { options } from "../../config/options.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { indexKinds } from "../../keyspace/definitions.ts";
 import type { ClusterMember } from "../../node/cluster-member.ts";
-import { noNode, witnessCountOf } from "../../raft/types.ts";
+import { type Member, noNode, witnessCountOf } from "../../raft/types.ts";
 import { levelOfAllShards, levelOfShard } from "../../shard-state/remote-levels.ts";
+import type { ShardNode } from "../../shard-state/remote-shard.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { MemberView, ShardState } from "../protocol.ts";
 
 const sharedOptions = options.filter(({ scope }) => scope === "cluster");
+
+/** Whether the member has what a gateway names in the words of `history`. */
+export function hasHistory({ raft, reports }: ClusterMember, words: readonly string[]): boolean {
+  const [term = 0, index = 0, crc = -1, lastIndex = 0] = words.map((word) => parseSafeInteger(word) ?? 0);
+  if (term > raft.currentTerm || index < 0 || lastIndex < index) return false;
+  return reports.history.hasCommitted(index, term, crc) && reports.history.hasCommitted(lastIndex, term);
+}
+
+function shardNodeOf(member: Member): ShardNode {
+  return { id: member.id, address: formatAddress(member), tlsPort: 0 };
+}
 
 /** One for each node. */
 export class MemberViews {
@@ -54,18 +67,21 @@ export class MemberViews {
       leaderId: member.isLedByWitness ? noNode : raft.leaderId,
       nodes: members
         .filter((each) => !each.isWitness && (each.staysLearner !== true || each.id === raft.leaderId))
-        .map((each) => ({ id: each.id, address: formatAddress(each), tlsPort: 0 })),
+        .map(shardNodeOf),
+      witnesses: members.filter(({ isWitness }) => isWitness).map(shardNodeOf),
+      clusterName: this.#config.get("cluster-name"),
       electionTimeoutMs: this.#config.get("election-timeout"),
       responseTimeoutMs: this.#config.get("response-timeout"),
       ...(disposition === "serve" && { state: this.#stateOf(member) }),
     });
   }
 
-  #stateOf({ members, replica }: ClusterMember): ShardState {
+  #stateOf({ members, replica, reports }: ClusterMember): ShardState {
     const { appliedIndex, keyspace } = replica.stateMachine;
     const { definitions, level, limits, pins, shard } = keyspace;
     return {
       index: appliedIndex,
+      crc: reports.history.crcAt(appliedIndex),
       level,
       witnessCount: witnessCountOf(members),
       limits,

@@ -229,7 +229,26 @@ export class HistoryCheck {
     this.#neededIndex = Math.min(this.#neededIndex, Math.max(...commits));
   }
 
-  #nearest({ index, term }: ReportQuestion): Pick<Report, "nearestCrc" | "nearestIndex" | "nearestTerm"> {
+  /** The checksum of an entry, which covers all entries before it; -1 if it is not known. */
+  crcAt(index: LogIndex): number {
+    const { log } = this.#options.files;
+    return (index < log.firstIndex - 1 ? undefined : log.soundCrcAt(index)) ?? unknownCrc;
+  }
+
+  /** False if this node has not committed that entry, or is known to have another one in its place. */
+  hasCommitted(index: LogIndex, term: Term, crc: number = unknownCrc): boolean {
+    if (index > this.committed.index) return false;
+    this.#terms.advance(this.committed.index);
+    const { nearestCrc, nearestIndex, nearestTerm } = this.#nearest({ index, term });
+    if (nearestTerm === 0) return true;
+    const isSameCrc = crc === nearestCrc || [crc, nearestCrc].includes(unknownCrc);
+    return nearestIndex === index && nearestTerm === term && isSameCrc;
+  }
+
+  #nearest({
+    index,
+    term,
+  }: Pick<ReportQuestion, "index" | "term">): Pick<Report, "nearestCrc" | "nearestIndex" | "nearestTerm"> {
     const { log } = this.#options.files;
     const oldest = log.firstIndex - 1;
     if (index < oldest)

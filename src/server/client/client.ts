@@ -289,6 +289,14 @@ export class Client implements ClientPort, Requester {
     return this.connection.isClosed;
   }
 
+  get getsPushes(): boolean {
+    return this.inbox.tracking !== null || this.inbox.subscriber.isActive;
+  }
+
+  get isOutputFull(): boolean {
+    return this.#out.isFull;
+  }
+
   hasGone(): boolean {
     return this.connection.hasGone();
   }
@@ -303,7 +311,7 @@ export class Client implements ClientPort, Requester {
 
   answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void {
     // Only the leader knows how long it took.
-    this.connection.pace.answered(0);
+    this.connection.pace.answeredElsewhere(encodedReply.length);
     this.wait.replied(request, encodedReply, this.protocol);
     this.account.ranElsewhere(request, this.#out.appendEncoded(encodedReply));
     this.inbox.answered(request, false);

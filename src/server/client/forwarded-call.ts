@@ -54,6 +54,10 @@ export class ForwardedCall implements Requester {
     return this.#client.noTouch;
   }
 
+  get getsPushes(): boolean {
+    return this.#client.getsPushes;
+  }
+
   get isClosed(): boolean {
     return this.#client.isClosed;
   }

@@ -8,6 +8,8 @@ const commandsMax = 2000;
 const workMsMax = 5;
 /** Bytes of commands after which a client waits until all of them are answered. */
 const bytesMax = 1024 * 1024;
+/** Bytes of replies that other nodes may have to hold for a client. */
+const replyBytesMax = 16 * 1024 * 1024;
 /** A client that nobody knows begins with so many commands: short connections send a few dozen at once, and want them answered at once. */
 const firstCommands = 64;
 /** Of so many commands the average is taken, later ones counting more: one that a collection of garbage delayed is soon forgotten. */
@@ -29,6 +31,11 @@ export class Pace {
   /** Commands of `bytes` in all have been read from the client, ever. */
   read(bytes: number): void {
     this.#bytes = bytes;
+  }
+
+  /** Only the other node knows how long the command took, so the size of its reply counts instead. */
+  answeredElsewhere(replyBytes: number): void {
+    this.answered((workMsMax * replyBytes) / replyBytesMax);
   }
 
   /** A command has been answered that took so long to execute. */

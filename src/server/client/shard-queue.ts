@@ -35,6 +35,14 @@ export class ShardQueue implements Requester {
     return this.#queues.isClosed;
   }
 
+  get getsPushes(): boolean {
+    return this.#queues.client.getsPushes;
+  }
+
+  get isOutputFull(): boolean {
+    return this.#queues.client.isOutputFull;
+  }
+
   get unblocking(): "timeout" | "error" | null {
     return this.#queues.client.wait.blocking?.unblocking ?? null;
   }

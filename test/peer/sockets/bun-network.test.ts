@@ -214,10 +214,10 @@ describe("two transports over loopback", () => {
       user: "default",
       args,
     } as const;
-    expect(a.transport.sendProxyRequest(2, request)).toBeTrue();
+    expect(a.transport.proxySenderTo(2)?.request(request)).toBeTrue();
     await until(() => b.listener.requests.length === 1);
     expect(b.listener.requests[0]!.item).toEqual(request);
-    b.transport.sendProxyResponse(b.listener.requests[0]!.session, {
+    b.listener.requests[0]!.session.sender.response({
       kind: "reply",
       requestId: 1,
       bytes: large,

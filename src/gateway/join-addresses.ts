@@ -1,0 +1,163 @@
+// Finds out which cluster the addresses of `join` belong to. An address may have passed to another cluster, so the gateway serves only
+// while all that answer agree. Once most of them have agreed, it stays with that cluster for as long as it reaches any member.
+
+import type { Clock } from "../base/clock.ts";
+import type { Config } from "../config/config.ts";
+import type { Address } from "../config/option.ts";
+import { formatAddress } from "../config/parse-value.ts";
+import { addressesOf, findSharedNames } from "../node/membership/join-addresses.ts";
+import type { Network } from "../peer/connection.ts";
+import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
+import { noNode } from "../raft/types.ts";
+import type { ShardId } from "../shard-state/slot-table.ts";
+import type { MemberView } from "./protocol.ts";
+
+/** What the gateway is to do. `problem` says why it serves nothing, or would not serve what the addresses lead to; "" for no reason. */
+export interface JoinVerdict {
+  readonly kind: "serve" | "wait" | "start over";
+  readonly problem: string;
+}
+
+export interface JoinAddressesOptions {
+  readonly clock: Clock;
+  readonly config: Config;
+  readonly network: Network;
+  readonly links: () => RemoteShardLinks;
+  /** Whether the shard belongs to the cluster that the gateway follows. */
+  readonly isOwn: (shardId: ShardId) => boolean;
+}
+
+interface Seed {
+  readonly address: string;
+  /** Null while the address has not answered. */
+  answer: Pick<MemberView, "clusterName" | "shardId"> | null;
+}
+
+const resolveIntervalMs = 1000;
+const refusedLogin = /^(WRONGPASS|NOAUTH|NOPERM) /;
+
+/** One for each `ClusterLinks`. */
+export class JoinAddresses {
+  readonly #options: JoinAddressesOptions;
+  /** By link. */
+  #seeds = new Map<number, Seed>();
+  /** The addresses of the names in `join` that have several; null before they are known. */
+  #further: readonly Address[] | null = null;
+  #resolveAtMs = 0;
+  #firstAnswerMs = Infinity;
+  /** The `cluster-name` of the cluster that is served; null before that. */
+  #servedName: string | null = null;
+  #isConfirmed = false;
+
+  constructor(options: JoinAddressesOptions) {
+    this.#options = options;
+  }
+
+  /** Why each address has failed; "" for those that have not. */
+  get failures(): readonly string[] {
+    return Array.from(this.#seeds.keys(), (link) => this.#options.links().failureOf(link));
+  }
+
+  has(link: number): boolean {
+    return this.#seeds.has(link);
+  }
+
+  /** Returns false if the view is of a cluster with another name than the gateway's `cluster-name`. */
+  take(link: number, view: MemberView): boolean {
+    this.#seeds.get(link)!.answer = view;
+    if (this.#hasOtherName(view)) return false;
+    this.#firstAnswerMs = Math.min(this.#firstAnswerMs, this.#options.clock.monotonicMs());
+    return true;
+  }
+
+  /** Opens and closes the links to the addresses. `isLinked`: a member of the home is heard. */
+  update(isLinked: boolean): JoinVerdict {
+    const links = this.#options.links();
+    const before = this.#seeds;
+    const addresses = isLinked && this.#isConfirmed ? [] : this.#addresses();
+    this.#seeds = new Map(
+      addresses.map((address) => {
+        const link = links.numberOf({ clusterId: "", id: noNode, ...address });
+        return [link, before.get(link) ?? { address: formatAddress(address), answer: null }];
+      }),
+    );
+    for (const link of before.keys()) if (!this.#seeds.has(link)) links.linkOf(link)?.breakSoon(unneeded);
+    for (const [link, seed] of this.#seeds) {
+      links.open(link);
+      if (links.linkOf(link) === null) seed.answer = null;
+    }
+    return isLinked && this.#isConfirmed ? { kind: "serve", problem: "" } : this.#verdict(isLinked);
+  }
+
+  #verdict(isLinked: boolean): JoinVerdict {
+    const { clock, config, isOwn } = this.#options;
+    const { failures } = this;
+    const seeds = [...this.#seeds.values()];
+    const named = seeds.filter(({ answer }) => answer !== null && !this.#hasOtherName(answer));
+    const own = named.filter(({ answer }) => isOwn(answer!.shardId));
+    const others = named.filter((seed) => !own.includes(seed));
+    const isMost = ({ length }: readonly Seed[]): boolean => 2 * length > seeds.length;
+    const isOpen =
+      this.#further === null || seeds.some(({ answer }, at) => answer === null && failures[at] === "");
+    const hasServed = this.#servedName !== null;
+    const problem = problemOf(seeds, { own, others }, config.get("cluster-name"));
+    if (own.length === 0 && others.length > 0 && !isLinked) {
+      const isSuccessor =
+        isMost(others) && others.every(({ answer }) => (answer!.clusterName ?? "") === this.#servedName);
+      if (!hasServed || isSuccessor) return { kind: "start over", problem };
+    }
+    if (this.#isConfirmed) return { kind: "serve", problem };
+    if (others.length > 0)
+      return { kind: hasServed && own.length > 0 ? "start over" : hasServed ? "serve" : "wait", problem };
+    const isPatient =
+      !isMost(own) || clock.monotonicMs() - this.#firstAnswerMs < config.get("response-timeout");
+    // An open cluster may have taken the address of one that refuses the gateway's login.
+    const isRefused = failures.filter((text) => refusedLogin.test(text)).length >= own.length;
+    if (!hasServed && (isRefused || (isOpen && isPatient))) return { kind: "wait", problem };
+    this.#servedName ??= own[0]!.answer!.clusterName ?? "";
+    this.#isConfirmed = isMost(own) || (own.length > 0 && own.every(({ answer }) => this.#isPinned(answer!)));
+    return { kind: "serve", problem };
+  }
+
+  #isPinned({ clusterName }: Pick<MemberView, "clusterName">): boolean {
+    return clusterName !== "" && clusterName === this.#options.config.get("cluster-name");
+  }
+
+  /** A node below feature level 18 does not tell its name. */
+  #hasOtherName({ clusterName }: Pick<MemberView, "clusterName">): boolean {
+    const wanted = this.#options.config.get("cluster-name");
+    return wanted !== "" && (clusterName ?? wanted) !== wanted;
+  }
+
+  #addresses(): readonly Address[] {
+    const { clock, config, network } = this.#options;
+    if (clock.monotonicMs() >= this.#resolveAtMs) {
+      this.#resolveAtMs = Infinity;
+      findSharedNames(network, config.get("join"), (names) => {
+        this.#further = addressesOf(names);
+        this.#resolveAtMs = clock.monotonicMs() + resolveIntervalMs;
+      });
+    }
+    return [...config.get("join"), ...(this.#further ?? [])];
+  }
+}
+
+function problemOf(
+  seeds: readonly Seed[],
+  { own, others }: { readonly own: readonly Seed[]; readonly others: readonly Seed[] },
+  wantedName: string,
+): string {
+  const answered = seeds.filter(({ answer }) => answer !== null);
+  const list = answered
+    .map(({ address, answer }) => {
+      const name = (answer!.clusterName ?? "") === "" ? "" : ` named ${JSON.stringify(answer!.clusterName)}`;
+      return `${address} belongs to ${answer!.shardId}${name}`;
+    })
+    .join(", ");
+  if (own.length > 0 && others.length > 0)
+    return `the addresses of join belong to different clusters: ${list}. Correct join, or set cluster-name`;
+  if (others.length > 0)
+    return `join leads to another cluster: ${list}. To use that one, restart the gateway`;
+  if (own.length > 0 || answered.length === 0) return "";
+  return `no address of join has the cluster-name ${JSON.stringify(wantedName)}: ${list}`;
+}

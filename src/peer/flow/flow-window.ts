@@ -1,0 +1,58 @@
+// How many bytes may be in transit on a forwarding link. A socket's buffer takes megabytes, which on a slow line are many seconds, and a
+// small reply would have to wait behind them. So the window is what the line delivers in its shortest round trip plus `queueMs`.
+
+/** 130 ms at 4 Mbit/s. */
+const windowBytesMin = 64 * 1024;
+const windowBytesMax = 16 * 1024 * 1024;
+const queueMs = 50;
+/** After this long without a measurement, the line may have become slower. */
+const validMs = 1000;
+
+/** One for each direction of a link. */
+export class FlowWindow {
+  sizeBytes = windowBytesMin;
+  #sentBytes = 0;
+  #acknowledgedBytes = 0;
+  #shortestMs = Infinity;
+  #measuredMs = -Infinity;
+  /** The part whose round trip is being measured: where it ends, when it was sent, and what had been acknowledged then. */
+  #probe: { readonly endBytes: number; readonly sentMs: number; readonly acknowledgedBytes: number } | null =
+    null;
+
+  get transitBytes(): number {
+    return this.#sentBytes - this.#acknowledgedBytes;
+  }
+
+  sent(bytes: number): void {
+    this.#sentBytes += bytes;
+  }
+
+  /** To be called before parts are sent. */
+  forgetIfOld(nowMs: number): void {
+    if (this.#probe !== null || nowMs - this.#measuredMs < validMs) return;
+    this.sizeBytes = windowBytesMin;
+    this.#shortestMs = Infinity;
+  }
+
+  /** Parts have been sent, which the receiver acknowledges at once. */
+  measure(nowMs: number): void {
+    this.#probe ??= { endBytes: this.#sentBytes, sentMs: nowMs, acknowledgedBytes: this.#acknowledgedBytes };
+  }
+
+  /** The receiver has got `totalBytes` since the link was opened. False if that cannot be true. */
+  acknowledge(totalBytes: number, nowMs: number): boolean {
+    if (totalBytes < this.#acknowledgedBytes || totalBytes > this.#sentBytes) return false;
+    this.#acknowledgedBytes = totalBytes;
+    const probe = this.#probe;
+    if (probe === null || totalBytes < probe.endBytes) return true;
+    const tookMs = Math.max(0.01, nowMs - probe.sentMs);
+    this.#probe = null;
+    this.#measuredMs = nowMs;
+    this.#shortestMs = Math.min(this.#shortestMs, tookMs);
+    const wanted = ((totalBytes - probe.acknowledgedBytes) / tookMs) * (this.#shortestMs + queueMs);
+    this.sizeBytes = Math.floor(
+      Math.max(windowBytesMin, Math.min(wanted, 2 * this.sizeBytes, windowBytesMax)),
+    );
+    return true;
+  }
+}

@@ -1,0 +1,104 @@
+// Sends the queues of a forwarding link's clients in turn, a part at a time, as far as the window allows.
+
+import { frameType } from "../frame.ts";
+import type { Link } from "../link.ts";
+import { ClientQueue } from "./client-queue.ts";
+import { FlowWindow } from "./flow-window.ts";
+
+/** The queue of a gateway's messages and changed keys. No client has this id. */
+export const pushesId = 0;
+
+const partsPerWindow = 8;
+const partBytesMax = 256 * 1024;
+/** An item up to this size passes the queues of other clients although the window is full. */
+const smallBytes = 4096;
+
+/** One for each end of a link. */
+export class PartSender {
+  readonly window = new FlowWindow();
+  /** All bytes that were ever added to the queue of pushes. */
+  pushedBytes = 0;
+  readonly #link: Link;
+  readonly #begunBytesMax: number;
+  /** In the order of their turns. */
+  readonly #queues = new Map<number, ClientQueue>();
+  /** The sizes of the messages that have been sent in part. */
+  #begunBytes = 0;
+
+  /** The receiver takes incomplete messages of up to `begunBytesMax` together. */
+  constructor(link: Link, begunBytesMax: number) {
+    this.#link = link;
+    this.#begunBytesMax = begunBytesMax;
+  }
+
+  get isEmpty(): boolean {
+    return this.#queues.size === 0;
+  }
+
+  get requestIds(): readonly number[] {
+    return [...this.#queues.values()].flatMap(({ requestIds }) => requestIds);
+  }
+
+  queuedBytesOf(clientId: number): number {
+    return this.#queues.get(clientId)?.sizeBytes ?? 0;
+  }
+
+  /** Whether an item may join the `batchBytes` that leave in one frame at the end of this turn. */
+  mayPass(clientId: number, sizeBytes: number, batchBytes: number): boolean {
+    const { sizeBytes: windowBytes, transitBytes } = this.window;
+    const totalBytes = transitBytes + batchBytes + sizeBytes;
+    if (this.#queues.size > 0 && this.#queues.has(clientId)) return false;
+    if (sizeBytes <= smallBytes) return totalBytes <= 2 * windowBytes;
+    return this.#queues.size === 0 && totalBytes <= Math.min(windowBytes, partBytesMax);
+  }
+
+  queueOf(clientId: number): ClientQueue {
+    let queue = this.#queues.get(clientId);
+    if (queue === undefined) this.#queues.set(clientId, (queue = new ClientQueue(clientId)));
+    return queue;
+  }
+
+  /** Forgets what waits for the client. The receiver is told to forget what it has got of that. */
+  drop(clientId: number): void {
+    const message = this.#queues.get(clientId)?.next;
+    this.#queues.delete(clientId);
+    if (message === undefined || message.offset === 0) return;
+    this.#begunBytes -= message.sizeBytes;
+    this.#link.send(frameType.proxyPart, [clientId, 0, 0, 0]);
+  }
+
+  /** Returns whether any part has been sent. */
+  send(nowMs: number): boolean {
+    const { window } = this;
+    const before = window.transitBytes;
+    window.forgetIfOld(nowMs);
+    const partBytes = Math.min(partBytesMax, Math.floor(window.sizeBytes / partsPerWindow));
+    for (let skipped = 0; skipped < this.#queues.size && window.transitBytes < window.sizeBytes;) {
+      const queue = this.#queues.values().next().value!;
+      this.#queues.delete(queue.clientId);
+      const hasSent = this.#sendPart(queue, partBytes);
+      if (queue.isPaused || queue.sizeBytes > 0) this.#queues.set(queue.clientId, queue);
+      if (hasSent) skipped = 0;
+      else if (this.#queues.has(queue.clientId)) skipped++;
+    }
+    if (window.transitBytes === before) return false;
+    window.measure(nowMs);
+    return true;
+  }
+
+  #sendPart(queue: ClientQueue, bytesMax: number): boolean {
+    const message = queue.isPaused ? undefined : queue.next;
+    if (message === undefined) return false;
+    const { count, offset, pushedBytes, sizeBytes } = message;
+    if (offset === 0) {
+      if (pushedBytes > this.pushedBytes - this.queuedBytesOf(pushesId)) return false;
+      if (this.#begunBytes + sizeBytes > this.#begunBytesMax) return false;
+      this.#begunBytes += sizeBytes;
+    }
+    const part = queue.takePart(bytesMax);
+    if (message.offset === sizeBytes) this.#begunBytes -= sizeBytes;
+    this.window.sent(part.length);
+    this.#link.send(frameType.proxyPart, [queue.clientId, offset, sizeBytes, count], [part]);
+    return true;
+  }
+}

@@ -15,7 +15,6 @@ import { StreamedChanges } from "./gateway/streamed-changes.ts";
 import type { Definitions } from "./keyspace/definitions.ts";
 import { transportOptionsOf } from "./node/configured.ts";
 import type { TransportOptions } from "./peer/transport-options.ts";
-import { errors } from "./resp/errors.ts";
 import type { Pause } from "./server/client/pause.ts";
 import { HeldClients } from "./server/held-clients.ts";
 import { LastReplies } from "./server/last-replies.ts";
@@ -92,7 +91,7 @@ export class ServingGateway {
         dispatch: (client, sent) =>
           this.#hasUsers && this.gateway.links.isAgreed
             ? this.#dispatch(client, sent)
-            : this.#early.hold(client, stringsOf(sent), errors.clusterDown),
+            : this.#early.hold(client, stringsOf(sent), this.gateway.waitRefusal()),
       },
       messageSource: (messaging, clients) =>
         (this.#changes = new StreamedChanges(messaging, {

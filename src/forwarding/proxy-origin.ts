@@ -47,6 +47,8 @@ export interface ProxyOriginOptions {
   readonly hasLog?: boolean;
   /** While this is true, the writes that went to `leader` and whose outcome a log can still show do not time out. */
   readonly awaitsOutcomes?: (leader: NodeId) => boolean;
+  /** When a large entry of that leader's log last advanced on its way to this node. Commands wait behind it. */
+  readonly replicationMs?: (leader: NodeId) => number;
   /** For a request to another shard whose outcome can be asked for there: it replaces `term`. */
   readonly positionFor?: (request: Request, to: NodeId) => LogPosition | undefined;
   /** Null while the link to that node is not open. */
@@ -259,6 +261,7 @@ export class ProxyOrigin {
       const sinceMs = Math.max(
         client.outstanding[0]?.sentAtMs ?? Infinity,
         client.link?.progressMs ?? -Infinity,
+        this.#options.replicationMs?.(client.leader) ?? -Infinity,
       );
       if (client.isPaused && !this.#clients.lost.has(client)) {
         restartTimeouts(client, nowMs);

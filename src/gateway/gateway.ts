@@ -22,6 +22,7 @@ import type { Hello } from "../peer/hello.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
 import { noNode } from "../raft/types.ts";
 import { errors } from "../resp/errors.ts";
+import { gatewayErrors } from "../resp/gateway-errors.ts";
 import type { Server } from "../server/server.ts";
 import type { Pins } from "../shard-state/pins.ts";
 import { hasRemoteShards } from "../shard-state/sharded-cluster.ts";
@@ -272,7 +273,10 @@ export class Gateway implements Forwarder {
   }
 
   waitRefusal(): string {
-    return errors.clusterDown;
+    const { home, isAgreed, joinProblem } = this.links;
+    return joinProblem === "" || (isAgreed && home?.isLinked === true)
+      ? errors.clusterDown
+      : gatewayErrors.otherCluster;
   }
 
   // ── What commands see and ask ───────────────────────────────────────────────────────────────────────────────────

@@ -12,6 +12,7 @@ import {
   withoutCluster,
 } from "./empty-nodes.ts";
 import { type Finding, worstFirst } from "./finding.ts";
+import { cutLinks, unreachedFromHere } from "./link-rules.ts";
 import {
   evenVoters,
   leaderNotPreferred,
@@ -47,6 +48,7 @@ type ClusterRule = (nodes: readonly NodeView[]) => readonly Finding[];
 const clusterRules: readonly ClusterRule[] = [
   haltedNodes,
   leaderMissing,
+  cutLinks,
   copyProblems,
   (nodes) => nodesAway(nodes, (node) => busyHint([node])),
   spareProblems,
@@ -68,6 +70,8 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (nodes.some(({ role }) => role === "leader")) return [];
   // copy-rules.ts reports a witness that leads.
   if (nodes.some(({ isLeadingWitness }) => isLeadingWitness) || awaitedAmong(nodes).length > 0) return [];
+  const unreached = unreachedFromHere(nodes);
+  if (unreached.length > 0) return unreached;
   // Such a node knows no members, and has a finding of its own.
   if (nodes.length === 1 && nodes[0]!.role === "diverged") return [];
   const members = nodes.filter(({ role, isNonVoting }) => role !== "uninitialized" && !isNonVoting);

@@ -20,6 +20,8 @@ export interface NamedMember {
   readonly address: Address;
   readonly id: number;
   readonly kind: MemberKind;
+  /** The node that lists it has a link to it. */
+  readonly isLinked: boolean;
 }
 
 /** Returns "" for a missing field of INFO. */
@@ -80,7 +82,14 @@ export function membersIn(fields: InfoFields, isEncrypted: boolean): readonly Na
       isWitness: parts.get("witness") === "yes",
       isSpare: parts.get("spare") === "yes",
     };
-    return [{ address: { host, port: Number(port) }, id: Number(parts.get("id")), kind }];
+    return [
+      {
+        address: { host, port: Number(port) },
+        id: Number(parts.get("id")),
+        kind,
+        isLinked: parts.get("state") === "connected",
+      },
+    ];
   });
 }
 

@@ -111,6 +111,11 @@ export interface NodeView extends MemberKind, CopiesView {
   readonly needsPassword: boolean | null;
   /** The gateways that have a link to it; null if it does not say. */
   readonly gateways: readonly GatewayLink[] | null;
+  /** Whom it takes for the leader; -1 for nobody, null if it does not answer. */
+  readonly leaderId: number | null;
+  /** The other members to which it has a link, and those to which it has none. */
+  readonly linkedIds: readonly number[];
+  readonly unlinkedIds: readonly number[];
 }
 
 /** `before` is the last answer of the same node, if there is one; `leaderIndex` the leader's last entry. */
@@ -132,6 +137,9 @@ export function nodeView(
     role: state === "up" ? role : state,
     ...kindIn((field) => info.get(field)),
     ...copiesIn((field) => info.get(field), answer.peers),
+    leaderId: number("raft_leader_id"),
+    linkedIds: answer.peers.flatMap(({ id, isLinked }) => (isLinked ? id : [])),
+    unlinkedIds: answer.peers.flatMap(({ id, isLinked }) => (isLinked ? [] : id)),
     joinStatus: info.get("raft_join_status"),
     priority: number("raft_leader_priority") ?? 0,
     processes: numberOf(answer.settings?.get("processes") ?? ""),

@@ -380,6 +380,11 @@ export class Transport {
     return this.#members.get(to)?.proxySender ?? null;
   }
 
+  /** As `Link.transferMs`, of the link on which node `from` sends entries. */
+  bulkTransferMs(from: NodeId): number {
+    return this.#incoming.get(from, "bulk")?.link.transferMs ?? -Infinity;
+  }
+
   /** Asks a leader for a read index. False when the question cannot leave; else an answer or `proxyLinkDown` follows. */
   sendReadIndexQuestion(to: NodeId, question: ReadIndexQuestion): boolean {
     const link = this.#members.get(to)?.proxyLink ?? null;

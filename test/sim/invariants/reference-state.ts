@@ -20,6 +20,7 @@ import { TextReader } from "../../../src/engine/slots/text-lists.ts";
 
 /** Keys for which every place is compared; with twice as many, every second one. */
 const keysPerComparison = 32;
+const bytesPerComparison = 128 * 1024;
 
 /** As much of an entry as its execution takes. */
 interface CommittedEntry {
@@ -211,7 +212,9 @@ export class ReferenceState {
     const { appliedIndex, keyspace } = this.machine;
     let size = 0;
     for (const database of keyspace.databases) size += database.size;
-    if (appliedIndex % (1 + Math.floor(size / keysPerComparison)) !== 0) return;
+    const skipped =
+      Math.floor(size / keysPerComparison) + Math.floor(keyspace.dataBytes / bytesPerComparison);
+    if (appliedIndex % (1 + skipped) !== 0) return;
     this.#noteDigest();
   }
 

@@ -62,7 +62,11 @@ class LivenessHistory {
     const random = (this.#random = new SeededRandom(seed));
     const shards = [1, 1, 2, 3][seed % 4]!;
     const machines = shards === 1 && random.below(3) === 0 ? 5 : 3;
-    const settings = { ...timeouts, "election-timeout": String(electionMs), ...serverModes[random.below(serverModes.length)] };
+    const settings = {
+      ...timeouts,
+      "election-timeout": String(electionMs),
+      ...serverModes[random.below(serverModes.length)],
+    };
     const hasWitness = random.below(2) === 0;
     this.world = new GatewayWorld({ seed, shards, machines, hasWitness, settings, traceLinesMax });
     this.#tags = ["x", "y", "z"].slice(0, shards);
@@ -136,20 +140,29 @@ class LivenessHistory {
         throw new Error(
           `${what} ${text === "" ? "has no reply" : "was answered"} after ${tookMs} ms; ${whole.describe()}`,
         );
-      if (isFailure(text) && (isGateway || answeredMs > this.#struckMs + pauseMsMax + 1000))
+      // A node cannot see that another shard is still replicating a large write.
+      const mayTimeOut = text.startsWith("-TIMEOUT") && this.#replicationMs > 0;
+      const mayFail = !isGateway && (mayTimeOut || answeredMs <= this.#struckMs + pauseMsMax + smallMsMax);
+      if (isFailure(text) && !mayFail)
         throw new Error(`${what} got ${text} at ${Math.round(answeredMs)} ms; ${whole.describe()}`);
     }
   }
 
   #limitMs({ isLarge, sentMs }: Pick<Exchange, "isLarge" | "sentMs">): number {
     const { largeReaders, largeWriters } = this.#large;
-    const valueMs = this.#largeValue.length / (125 * megabits.min);
-    // All commands wait while a large write is replicated over a slow link that the majority needs.
-    const replicationMs = "slow-node" in this.counts ? 2 * this.probes.length * largeWriters * valueMs : 0;
     // An election makes a transfer start over, and the clients of two gateways may share one relay.
-    const transferMs = isLarge ? 3 * (largeReaders + largeWriters) * valueMs : 0;
+    const transferMs = isLarge ? 3 * (largeReaders + largeWriters) * this.#valueMs : 0;
     const pauseMs = Math.max(0, Math.min(pauseMsMax, this.#struckMs + pauseMsMax - sentMs));
-    return smallMsMax + pauseMs + replicationMs + transferMs;
+    return smallMsMax + pauseMs + this.#replicationMs + transferMs;
+  }
+
+  get #valueMs(): number {
+    return this.#largeValue.length / (125 * megabits.min);
+  }
+
+  /** All commands wait while a large write is replicated over a slow link that the majority needs. */
+  get #replicationMs(): number {
+    return "slow-node" in this.counts ? 2 * this.probes.length * this.#large.largeWriters * this.#valueMs : 0;
   }
 
   async #checkDoctor(faults: LastingFaults): Promise<void> {

@@ -99,10 +99,7 @@ export class ServingGateway {
           config,
           clients,
           links: () => this.gateway.links,
-          advanced: (link, index) => {
-            this.gateway.proxy.advance(link, index);
-            this.gateway.links.advance(link, index);
-          },
+          advanced: (link, index) => this.gateway.proxy.advance(link, index),
         })),
       isVerified: (login) => this.gateway.logins.isVerified(login),
       forget: (client) => {

@@ -12,12 +12,11 @@ import type { ChosenLinks } from "../forwarding/remote-shard-proxy.ts";
 import { type Network } from "../peer/connection.ts";
 import type { ProxyResponse } from "../peer/proxy-codec.ts";
 import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
-import type { LogIndex } from "../raft/types.ts";
 import type { ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import { HistoryGate } from "./history-gate.ts";
 import { JoinAddresses, type JoinVerdict } from "./join-addresses.ts";
-import { type MemberView, viewId } from "./protocol.ts";
+import { type MemberView, positionId, viewId } from "./protocol.ts";
 import { ShardWatch } from "./shard-watch.ts";
 
 export interface ClusterLinksOptions {
@@ -114,9 +113,14 @@ export class ClusterLinks implements ChosenLinks {
   }
 
   takes(link: number, response: ProxyResponse): boolean {
-    if (response.requestId !== viewId) return false;
-    if (response.kind === "reply")
-      this.#receive(link, JSON.parse(textsIn(byteStringOf(asBytes(response.bytes)))[0]!) as MemberView);
+    const { requestId } = response;
+    if (response.kind !== "reply" || (requestId !== viewId && requestId !== positionId)) return false;
+    const texts = textsIn(byteStringOf(asBytes(response.bytes)));
+    if (requestId === viewId) this.#receive(link, JSON.parse(texts[0]!) as MemberView);
+    else {
+      const [term = 0, index = 0, crc = -1] = texts.map(Number);
+      this.#watchOfLink.get(link)?.advance(link, { term, index, crc });
+    }
     return true;
   }
 
@@ -126,11 +130,6 @@ export class ClusterLinks implements ChosenLinks {
     watch?.linkDown(link);
     if (watch !== undefined && this.watches.has(watch.id)) watch.update();
     this.#options.changed();
-  }
-
-  /** As `ShardWatch.advance`. */
-  advance(link: number, index: LogIndex): void {
-    if (!this.#gate.holds(link)) this.#watchOfLink.get(link)?.advance(link, index);
   }
 
   #decide(verdict: JoinVerdict): void {

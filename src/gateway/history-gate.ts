@@ -8,12 +8,11 @@ import type { LogIndex, Term } from "../raft/types.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import type { MemberView } from "./protocol.ts";
 
-/** The entry of the newest state, and the newest entry of the same term. */
+/** A committed entry. */
 export interface HistoryPosition {
   readonly term: Term;
   readonly index: LogIndex;
   readonly crc: number;
-  readonly lastIndex: LogIndex;
 }
 
 export interface HistoryGateOptions {
@@ -52,10 +51,6 @@ export class HistoryGate {
     this.#ask(link, watch, views);
   }
 
-  holds(link: number): boolean {
-    return this.#held.has(link);
-  }
-
   linkDown(link: number): void {
     this.#held.delete(link);
   }
@@ -63,7 +58,7 @@ export class HistoryGate {
   #ask(link: number, watch: Watch, views: readonly MemberView[]): void {
     const { calls, clock, historyChanged, passed } = this.#options;
     const first = views[0]!;
-    const { crc, index, lastIndex, term } = watch.position!;
+    const { crc, index, term } = watch.position!;
     // A node below feature level 18 shows only whether it is behind. `sync` tells that from a leader that has been replaced.
     const isOld = first.state?.crc === undefined;
     const answered = (verdict: string | undefined): void => {
@@ -81,9 +76,8 @@ export class HistoryGate {
         if (verdict === "1" || view.term > first.term || view.state === undefined)
           this.take(link, watch, view);
     };
-    if (isOld && first.term >= term && first.state!.index >= (first.term === term ? index : lastIndex + 1))
-      return answered("1");
-    const args = isOld ? ["sync"] : ["history", ...[term, index, crc, lastIndex].map(String)];
+    if (isOld && first.term >= term && first.state!.index >= index) return answered("1");
+    const args = isOld ? ["sync"] : ["history", ...[term, index, crc].map(String)];
     calls().ask(link, args, (reply) => {
       const verdict = reply === null || isErrorReply(reply) ? undefined : textsIn(reply)[0];
       answered(isOld && verdict === "1" ? "0" : verdict);

@@ -101,7 +101,7 @@ export class JoinAddresses {
       this.#further === null || seeds.some(({ answer }, at) => answer === null && failures[at] === "");
     const hasServed = this.#servedName !== null;
     const problem = problemOf(seeds, { own, others }, config.get("cluster-name"));
-    if (own.length === 0 && others.length > 0 && !isLinked) {
+    if (own.length === 0 && others.length > 0 && !(hasServed && isLinked)) {
       const isSuccessor =
         isMost(others) && others.every(({ answer }) => (answer!.clusterName ?? "") === this.#servedName);
       if (!hasServed || isSuccessor) return { kind: "start over", problem };

@@ -5,7 +5,7 @@
 //   login user password             the ticket, or no text for a wrong password. The view with that user comes first
 //   ticket user ticket              no reply; proves an earlier login
 //   sync                            1 once the gateway has all views, messages and changes of keys from before
-//   history term index crc last     1 if the node has committed that entry, and those of its term up to `last`. A confirmed leader says 0
+//   history term index crc          1 if the node has committed that entry; 0 from a confirmed leader that has not
 //   follow index kinds              any number of `messages index { sharded channel message }`, with all that the gateway subscribes to
 //                                   up to that entry; or `gap` if the node lacks some. The index -1 asks for new messages only
 //   unfollow                        no reply
@@ -17,7 +17,8 @@
 //   raft.outcomes { request-id term index waiter-id }     as between shards (forwarding/kept-replies.ts)
 //
 // Replies are arrays of texts. A request that only a leader can answer is returned by any other node. The node also sends a `MemberView` as
-// JSON, with the request id `viewId`: at first, and whenever it changes.
+// JSON, with the request id `viewId`: at first, and whenever it changes. While its log grows, a leader sends `term index crc` of its last applied
+// entry four times a second, with the id `positionId`.
 // Both sides ignore words and fields that they do not know, so that a later version can add some.
 
 import { bytesOf } from "../base/byte-strings.ts";
@@ -29,8 +30,9 @@ import type { Pins } from "../shard-state/pins.ts";
 import type { ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId, SlotRun } from "../shard-state/slot-table.ts";
 
-/** No request has this id. */
+/** No request has these ids. */
 export const viewId = callIdsFrom;
+export const positionId = viewId - 1;
 
 /** `all` on the gateway's home shard. The other shards get every PUBLISH too, so `local` leaves those out. */
 export type FollowedKinds = "all" | "local";

@@ -3,7 +3,7 @@
 
 import type { Clock } from "../base/clock.ts";
 import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
-import { type LogIndex, type NodeId, noNode, type Term } from "../raft/types.ts";
+import { type NodeId, noNode, type Term } from "../raft/types.ts";
 import { addressParts, type ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import type { HistoryPosition } from "./history-gate.ts";
@@ -48,6 +48,8 @@ export class ShardWatch {
   nodes: readonly ShardNode[];
   /** The newest state that a leader has told; null before the first. */
   state: ShardState | null = null;
+  /** The newest entry that a leader has named; null before the first state. */
+  position: HistoryPosition | null = null;
   /** The link to the leader; 0 while there is none. */
   link = 0;
   /** The highest term in which any member that is heard knows a leader. */
@@ -56,8 +58,6 @@ export class ShardWatch {
   readonly #routes = new Map<number, Route>();
   #witnesses: readonly ShardNode[] = [];
   #stateTerm: Term = 0;
-  /** The newest entry that the leader of `#stateTerm` is known to have applied. */
-  #lastIndex: LogIndex = 0;
   /** Since when the members have named a leader that no route reaches. */
   #unreachedSinceMs = Infinity;
 
@@ -75,14 +75,6 @@ export class ShardWatch {
   /** Whether any member has sent its view on an open link. */
   get isLinked(): boolean {
     return this.#heard.length > 0;
-  }
-
-  /** What the gateway has seen of the shard's history; null before the first state. */
-  get position(): HistoryPosition | null {
-    const { state } = this;
-    return (
-      state && { term: this.#stateTerm, index: state.index, crc: state.crc ?? -1, lastIndex: this.#lastIndex }
-    );
   }
 
   /** Whether each voting member has sent its view on some link. */
@@ -127,11 +119,10 @@ export class ShardWatch {
     this.#witnesses = withNew(this.#witnesses, witnesses);
   }
 
-  /** The node behind `link` has applied the entry at `index`. */
-  advance(link: number, index: LogIndex): void {
-    const view = this.#routes.get(link)?.view;
-    if (view?.state !== undefined && view.term === this.#stateTerm)
-      this.#lastIndex = Math.max(this.#lastIndex, index);
+  /** The node behind `link` has applied that entry. It counts only if the node has served in that term. */
+  advance(link: number, position: HistoryPosition): void {
+    if (this.hasServed(link, position.term) && position.index >= (this.position?.index ?? 0))
+      this.position = position;
   }
 
   /** Whether the link's node has served as the leader of that term on the open link. */
@@ -156,7 +147,7 @@ export class ShardWatch {
       (view.term === this.#stateTerm && (view.state?.index ?? 0) < (this.state?.index ?? 0));
     if (view.state === undefined || isOlder) return false;
     this.state = view.state;
-    this.#lastIndex = Math.max(view.state.index, view.term === this.#stateTerm ? this.#lastIndex : 0);
+    this.advance(link, { term: view.term, index: view.state.index, crc: view.state.crc ?? -1 });
     this.#stateTerm = view.term;
     this.nodes = view.nodes;
     this.#witnesses = view.witnesses ?? [];

@@ -11,6 +11,7 @@
 import type { Clock } from "../base/clock.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import { type ClientQueue, takeFrom } from "./flow/client-queue.ts";
+import { windowBytesMin } from "./flow/flow-window.ts";
 import { PartReceiver } from "./flow/part-receiver.ts";
 import { PartSender, pushesId } from "./flow/part-sender.ts";
 import { type Frame, framePrefixBytes, frameType } from "./frame.ts";
@@ -39,8 +40,7 @@ export interface Recipient {
  */
 const flushBytes = 256 * 1024;
 const frameOverheadBytes = framePrefixBytes + headerBytesMax;
-/** Half of the smallest window. */
-const unacknowledgedBytesMax = 32 * 1024;
+const unacknowledgedBytesMax = windowBytesMin / 2;
 /** A link is dropped if its window has been full for so many response timeouts. */
 const stuckFactor = 30;
 

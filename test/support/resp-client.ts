@@ -39,6 +39,8 @@ export interface RespClientOptions {
   readonly password?: string;
   /** Encrypts the connection, with a certificate of its own if need be. */
   readonly tls?: ClientTls;
+  /** A Unix socket to connect to, in the place of the port. */
+  readonly unixPath?: string;
   /** Whose password that is; `default` without one. */
   readonly user?: string;
 }
@@ -47,6 +49,7 @@ export class RespClient {
   readonly port: number;
   readonly #timeoutMs: number;
   readonly #tls: ClientTls | undefined;
+  readonly #unixPath: string | undefined;
   // The largest value, and what stands around it.
   readonly #parser = new ReplyParser({ ...defaultReplyLimits, maxReplyBytes: 513 * 1024 * 1024 });
   readonly #waiters: Waiter[] = [];
@@ -58,7 +61,8 @@ export class RespClient {
   #end: Error | null = null;
   readonly #ended = Promise.withResolvers<void>();
 
-  private constructor(port: number, timeoutMs: number, tls?: ClientTls) {
+  private constructor(port: number, timeoutMs: number, { tls, unixPath }: RespClientOptions) {
+    this.#unixPath = unixPath;
     this.port = port;
     this.#timeoutMs = timeoutMs;
     this.#tls = tls;
@@ -66,7 +70,7 @@ export class RespClient {
 
   static async connect(port: number, options: RespClientOptions = {}): Promise<RespClient> {
     const timeoutMs = options.timeoutMs ?? stallLimitMs();
-    const client = new RespClient(port, timeoutMs, options.tls);
+    const client = new RespClient(port, timeoutMs, options);
     await client.#within(`connecting to ${port}`, client.#open());
     const { password, user } = options;
     if (password !== undefined) await client.call("AUTH", ...(user === undefined ? [] : [user]), password);
@@ -135,8 +139,9 @@ export class RespClient {
     const lost = (): void => this.#finish(new ConnectionLost(`the connection to ${this.port} was lost`));
     try {
       this.#socket = await Bun.connect({
-        hostname: "127.0.0.1",
-        port: this.port,
+        ...(this.#unixPath === undefined
+          ? { hostname: "127.0.0.1", port: this.port }
+          : { unix: this.#unixPath }),
         allowHalfOpen: true,
         ...(this.#tls === undefined ? {} : { tls: { ...this.#tls, rejectUnauthorized: true } }),
         socket: {

@@ -31,12 +31,12 @@ import { plainAddress } from "../../server/client/admission.ts";
 import type { Server } from "../../server/server.ts";
 import { refusalOfGatewayCall } from "../../shard-entries/gateway-rights.ts";
 import { isRefusedOnGateway } from "../commands.ts";
-import { encodedTexts, viewId } from "../protocol.ts";
+import { encodedTexts, positionId, viewId } from "../protocol.ts";
 import { optionOfOneNodeIn, withoutSecrets } from "./configuration-calls.ts";
 import { GatewaySubscriptions } from "./gateway-subscriptions.ts";
 import { LocalCalls } from "./local-calls.ts";
 import { askOutcomes } from "./lost-outcomes.ts";
-import { hasHistory, type MemberViews } from "./member-view.ts";
+import { hasHistory, positionOf, type MemberViews } from "./member-view.ts";
 import type { MessageBacklog } from "./message-backlog.ts";
 import { ProvenUsers } from "./proven-users.ts";
 import { PushedChanges, type PushedChangesOptions } from "./pushed-changes.ts";
@@ -80,6 +80,8 @@ export class GatewaySession implements TargetSession {
   readonly #frames: RemoteShardSession;
   readonly #subscriptions: GatewaySubscriptions;
   readonly #calls: LocalCalls;
+  /** Of the last position that was pushed. */
+  #toldIndex = 0;
   /** The revisions of the view and of the users that were pushed last. */
   #pushed = { view: -1, users: -1 };
 
@@ -144,7 +146,12 @@ export class GatewaySession implements TargetSession {
       const view = views.viewOf(member, node.clusterId);
       this.#answer(viewId, [JSON.stringify(view.state ? { ...view, users: this.users.views } : view)]);
     }
-    this.changes.pump(member.replica.stateMachine.appliedIndex, tellsIndex);
+    const { appliedIndex } = member.replica.stateMachine;
+    if (tellsIndex && member.disposition === "serve" && appliedIndex !== this.#toldIndex) {
+      this.#toldIndex = appliedIndex;
+      this.#answer(positionId, positionOf(member));
+    }
+    this.changes.pump(appliedIndex, tellsIndex);
   }
 
   #flush(): void {

@@ -16,9 +16,14 @@ const sharedOptions = options.filter(({ scope }) => scope === "cluster");
 
 /** Whether the member has what a gateway names in the words of `history`. */
 export function hasHistory({ raft, reports }: ClusterMember, words: readonly string[]): boolean {
-  const [term = 0, index = 0, crc = -1, lastIndex = 0] = words.map((word) => parseSafeInteger(word) ?? 0);
-  if (term > raft.currentTerm || index < 0 || lastIndex < index) return false;
-  return reports.history.hasCommitted(index, term, crc) && reports.history.hasCommitted(lastIndex, term);
+  const [term = 0, index = 0, crc = -1] = words.map((word) => parseSafeInteger(word) ?? 0);
+  return term <= raft.currentTerm && index >= 0 && reports.history.hasCommitted(index, term, crc);
+}
+
+/** The words of `history` for the member's last applied entry. */
+export function positionOf({ replica, reports }: ClusterMember): readonly string[] {
+  const { appliedIndex, appliedTerm } = replica.stateMachine;
+  return [appliedTerm, appliedIndex, reports.history.crcAt(appliedIndex)].map(String);
 }
 
 function shardNodeOf(member: Member): ShardNode {

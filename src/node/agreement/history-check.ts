@@ -236,7 +236,7 @@ export class HistoryCheck {
   }
 
   /** False if this node has not committed that entry, or is known to have another one in its place. */
-  hasCommitted(index: LogIndex, term: Term, crc: number = unknownCrc): boolean {
+  hasCommitted(index: LogIndex, term: Term, crc: number): boolean {
     if (index > this.committed.index) return false;
     this.#terms.advance(this.committed.index);
     const { nearestCrc, nearestIndex, nearestTerm } = this.#nearest({ index, term });

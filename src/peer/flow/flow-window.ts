@@ -1,8 +1,9 @@
 // How many bytes may be in transit on a forwarding link. A socket's buffer takes megabytes, which on a slow line are many seconds, and a
 // small reply would have to wait behind them. So the window is what the line delivers in its shortest round trip plus `queueMs`.
 
-/** 130 ms at 4 Mbit/s. */
-const windowBytesMin = 64 * 1024;
+/** 65 ms at 4 Mbit/s. */
+export const windowBytesMin = 32 * 1024;
+const firstWindowBytes = 64 * 1024;
 const windowBytesMax = 16 * 1024 * 1024;
 const queueMs = 50;
 /** After this long without a measurement, the line may have become slower. */
@@ -10,7 +11,7 @@ const validMs = 1000;
 
 /** One for each direction of a link. */
 export class FlowWindow {
-  sizeBytes = windowBytesMin;
+  sizeBytes = firstWindowBytes;
   #sentBytes = 0;
   #acknowledgedBytes = 0;
   #shortestMs = Infinity;
@@ -30,11 +31,11 @@ export class FlowWindow {
   /** To be called before parts are sent. */
   forgetIfOld(nowMs: number): void {
     if (this.#probe !== null || nowMs - this.#measuredMs < validMs) return;
-    this.sizeBytes = windowBytesMin;
+    this.sizeBytes = firstWindowBytes;
     this.#shortestMs = Infinity;
   }
 
-  /** Parts have been sent, which the receiver acknowledges at once. */
+  /** A part has been sent, which the receiver acknowledges at once. */
   measure(nowMs: number): void {
     this.#probe ??= { endBytes: this.#sentBytes, sentMs: nowMs, acknowledgedBytes: this.#acknowledgedBytes };
   }
@@ -49,7 +50,11 @@ export class FlowWindow {
     this.#probe = null;
     this.#measuredMs = nowMs;
     this.#shortestMs = Math.min(this.#shortestMs, tookMs);
-    const wanted = ((totalBytes - probe.acknowledgedBytes) / tookMs) * (this.#shortestMs + queueMs);
+    const bytesPerMs = (totalBytes - probe.acknowledgedBytes) / tookMs;
+    // Without a queue, the window and not the line has limited the rate.
+    const wanted =
+      tookMs < this.#shortestMs + queueMs / 2 ? Infinity : bytesPerMs * (this.#shortestMs + queueMs);
+    if (wanted === Infinity && totalBytes - probe.acknowledgedBytes < this.sizeBytes / 2) return true;
     this.sizeBytes = Math.floor(
       Math.max(windowBytesMin, Math.min(wanted, 2 * this.sizeBytes, windowBytesMax)),
     );

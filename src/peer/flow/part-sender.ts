@@ -78,12 +78,11 @@ export class PartSender {
       this.#queues.delete(queue.clientId);
       const hasSent = this.#sendPart(queue, partBytes);
       if (queue.isPaused || queue.sizeBytes > 0) this.#queues.set(queue.clientId, queue);
+      if (hasSent) window.measure(nowMs);
       if (hasSent) skipped = 0;
       else if (this.#queues.has(queue.clientId)) skipped++;
     }
-    if (window.transitBytes === before) return false;
-    window.measure(nowMs);
-    return true;
+    return window.transitBytes > before;
   }
 
   #sendPart(queue: ClientQueue, bytesMax: number): boolean {

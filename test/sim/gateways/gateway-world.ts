@@ -22,6 +22,8 @@ export interface GatewayWorldOptions {
   /** Of the servers. */
   readonly settings?: Settings;
   readonly traceLinesMax?: number;
+  /** As in `WorldOptions`. */
+  readonly isWatched?: boolean;
 }
 
 export interface GatewayOptions {
@@ -52,7 +54,12 @@ export class GatewayWorld {
       settings = {},
       traceLinesMax = 0,
     } = options;
-    const whole = new VirtualWorld({ seed, machines: 0, traceLinesMax });
+    const whole = new VirtualWorld({
+      seed,
+      machines: 0,
+      traceLinesMax,
+      isWatched: options.isWatched ?? true,
+    });
     this.whole = whole;
     this.shards = ["a", "b", "c"].slice(0, shards).map(
       (prefix) =>

@@ -200,6 +200,7 @@ export class ClusterMember {
     this.readIndexService = new ReadIndexService(this, clock, () => this.sharding.lostShards.isHolding);
     followOptions(config, this.raft, linkOptions);
     onLinksEncrypted(config, () => this.#stopped || this.transport.closePlainLinks());
+    onLinksEncrypted(config, () => this.#stopped || this.sharding.proxy.links.closePlainLinks());
   }
 
   #newReplica(room: LogRoom): Replica {

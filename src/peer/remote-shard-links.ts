@@ -97,6 +97,12 @@ export class RemoteShardLinks {
     this.#sessions.clear();
   }
 
+  /** As `Transport.closePlainLinks`. */
+  closePlainLinks(): void {
+    for (const { link } of [...this.#sessions, ...this.#byNumber.values()])
+      if (link?.isEncrypted === false) link.breakSoon("links have to be encrypted now");
+  }
+
   /** The number of the link to `node`, which need not be open. */
   numberOf(node: RemoteShardNode): number {
     const key = `${node.clusterId} ${node.id} ${node.host}:${node.port}`;

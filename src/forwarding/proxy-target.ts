@@ -117,6 +117,11 @@ export class ProxyTarget {
     this.#sessions.delete(session);
   }
 
+  /** How many stand-ins the session has. */
+  clientCountOf(session: TargetSession): number {
+    return this.#sessions.get(session)?.count ?? 0;
+  }
+
   /** A coordinator is late. If that is a gateway, its other commands end now. */
   dropSilentGateways(): void {
     for (const { gateway } of [...this.#sessions.keys()]) gateway?.dropIfSilent();
@@ -166,6 +171,10 @@ class SessionClients {
   constructor(session: TargetSession, options: ProxyTargetOptions) {
     this.#session = session;
     this.#options = options;
+  }
+
+  get count(): number {
+    return this.#clients.size;
   }
 
   clientOf(clientId: number): ProxiedClient {

@@ -13,7 +13,7 @@ import { Gateway, type GatewayOptions } from "./gateway/gateway.ts";
 import { keepingOwnMessagesInOrder } from "./gateway/own-messages.ts";
 import { StreamedChanges } from "./gateway/streamed-changes.ts";
 import type { Definitions } from "./keyspace/definitions.ts";
-import { transportOptionsOf } from "./node/configured.ts";
+import { onLinksEncrypted, transportOptionsOf } from "./node/configured.ts";
 import type { TransportOptions } from "./peer/transport-options.ts";
 import type { Pause } from "./server/client/pause.ts";
 import { HeldClients } from "./server/held-clients.ts";
@@ -74,6 +74,7 @@ export class ServingGateway {
       "response-timeout",
     ] as const)
       config.onChange(name, () => Object.assign(this.#linkOptions, transportOptionsOf(config, null)));
+    onLinksEncrypted(config, () => this.gateway.proxy.links.closePlainLinks());
     [this.gateway, this.#router, this.#dispatch] = this.#newGateway(undefined);
     const cluster = clusterPortOf(() => this.gateway);
     this.#early = new HeldClients(clock, config);
@@ -187,10 +188,11 @@ export class ServingGateway {
   #usersChanged(definitions: Definitions, revoked: readonly string[]): void {
     const { server } = this;
     const early = this.#hasUsers ? [] : [...server.clients];
+    const names = new Set(revoked);
     const closed =
       revoked.length === 0
         ? []
-        : [...server.clients].filter(({ access, user }) => access.isLoggedIn && revoked.includes(user));
+        : [...server.clients].filter(({ access, user }) => access.isLoggedIn && names.has(user));
     this.#hasUsers = true;
     server.access.follow(definitions);
     for (const { access } of early) access.reset();

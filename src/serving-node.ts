@@ -172,6 +172,7 @@ export class ServingNode {
       sendRdb: (connection) => this.node.snapshots.sendRdb(connection),
       shardChanges: () => this.#changes.shardChanges,
       gatewayRefusal: (hello) => this.#gateways.refusal(hello),
+      gatewaySocketCount: () => this.#gateways.socketCount,
       gatewayFields: () => this.#gateways.fields,
       addressOfGateway: (id) => this.#gateways.addressOf(id),
     };

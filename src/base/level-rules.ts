@@ -230,6 +230,8 @@ export const ruleLevels = {
 
   /** Forwarding links carry large requests and replies in parts, and limit the bytes in transit. */
   controlsFlow: 18,
+  /** A gateway's ticket is valid only as long as the password for which it was issued. */
+  bindsTickets: 18,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -92,7 +92,11 @@ export class Gateway implements Forwarder {
       changed: () => this.#changeSoon(),
       outdated: events.outdated,
     });
-    this.logins = new Logins({ config, links: this.links, changed: events.usersChanged });
+    this.logins = new Logins({
+      ...{ clock: options.clock, config, links: this.links, changed: events.usersChanged },
+      usersInUse: () =>
+        [...options.server().clients].flatMap(({ access }) => (access.isLoggedIn ? access.user : [])),
+    });
     this.#home = new HomeCalls({ ...options, links: this.links });
     this.#unheard = new UnheardAnswers({
       mayRequeue: () => true,
@@ -185,6 +189,7 @@ export class Gateway implements Forwarder {
     this.links.update();
     this.proxy.poll();
     this.#unheard.retry();
+    this.logins.poll();
     this.#tellStatus();
     events.changed(true);
     const isCalm =
@@ -221,7 +226,7 @@ export class Gateway implements Forwarder {
     const { config } = this.#options;
     const { home, watches } = this.links;
     this.#map.follow(home!, [...watches.values()]);
-    if (watch !== home) return;
+    if (watch !== home) return this.logins.followOtherShard(view.users ?? []);
     config.follow(new Map(view.state!.options));
     config.set([
       "election-timeout",

@@ -1,6 +1,8 @@
 // The users of a gateway's clients. A server checks each password, and the gateway keeps the ticket that it gets for it
-// (service/proven-users.ts). It knows only `default` and the users that have logged in through it.
+// (service/proven-users.ts). It knows only `default` and the users that have logged in through it. It keeps a stale ticket only for the
+// clients that are logged in.
 
+import type { Clock } from "../base/clock.ts";
 import type { Config } from "../config/config.ts";
 import { defaultUserName } from "../engine/permissions/user.ts";
 import type { Login } from "../engine/ports/client-port.ts";
@@ -11,7 +13,10 @@ import type { ClusterLinks } from "./cluster-links.ts";
 import type { UserView } from "./protocol.ts";
 
 export interface LoginsOptions {
+  readonly clock: Clock;
   readonly config: Config;
+  /** The users of the clients that are logged in. */
+  readonly usersInUse: () => Iterable<string>;
   readonly links: Pick<ClusterLinks, "homeLink" | "openLinks" | "requests">;
   /** The users have changed. The clients of `revoked` have lost their login. */
   readonly changed: (definitions: Definitions, revoked: readonly string[]) => void;
@@ -19,12 +24,18 @@ export interface LoginsOptions {
 
 type Attempt = Pick<Login, "password" | "user">;
 
+/** A stale ticket is dropped when two checks in a row find no client, so that the commands of a client that has just left can end. */
+const staleCheckMs = 1000;
+
 /** One for each gateway. */
 export class Logins {
   readonly #options: LoginsOptions;
   readonly #definitions = new Definitions();
   /** By user. */
   readonly #tickets = new Map<string, string>();
+  /** The users whose tickets are stale, and whether each had no client at the last check. */
+  readonly #stale = new Map<string, boolean>();
+  #checkAtMs = 0;
   /** The users of the newest view, which a login's reply follows. */
   #views: readonly UserView[] = [];
   /** Set while the command that has presented it runs. */
@@ -41,7 +52,7 @@ export class Logins {
   /** Has the home's leader check the password. `done` runs with `isVerified` set accordingly, or gets an error reply. */
   verify(attempt: Attempt, done: (error: string | null) => void): () => void {
     const { config, links } = this.#options;
-    const args = ["login", attempt.user, attempt.password];
+    const args = ["login", attempt.user, attempt.password, this.#tickets.get(attempt.user) ?? ""];
     return links.requests.askLeader(
       { link: links.homeLink, args, waitMs: config.get("leader-wait-timeout") },
       ({ kind, reply }) => {
@@ -51,6 +62,7 @@ export class Logins {
           this.#present(attempt.user, ticket);
           this.follow(this.#views);
         }
+        if (ticket !== undefined) this.#stale.delete(attempt.user);
         this.#verified = ticket === undefined ? null : attempt;
         done(null);
         this.#verified = null;
@@ -68,23 +80,65 @@ export class Logins {
   follow(views: readonly UserView[]): void {
     const revoked: string[] = [];
     this.#views = views;
-    for (const { name, presented, text, ticket } of views) {
+    for (const { isStale = false, name, presented, text, ticket } of views) {
       const held = this.#tickets.get(name);
-      const isDefault = name === defaultUserName;
-      // It says nothing of a ticket that the link had not got yet.
+      // A view says nothing of a ticket that the link had not got yet. That of an open `default` needs no login.
       const isAboutHeld = presented === (held ?? "") || ticket === held;
-      if (!isAboutHeld && !(isDefault && (held === undefined || ticket !== ""))) continue;
-      if (ticket === "" && this.#tickets.delete(name)) revoked.push(name);
-      if (ticket !== "" && ticket !== held) this.#present(name, ticket);
+      const isOffered = name === defaultUserName && (held === undefined || (ticket !== "" && !isStale));
+      if (!isAboutHeld && !isOffered) continue;
+      if (ticket === "" && this.#drop(name)) revoked.push(name);
+      if (ticket !== "" && ticket !== held && (held !== undefined || !isStale)) this.#present(name, ticket);
+      if (isStale && held !== undefined) this.#stale.set(name, this.#stale.get(name) ?? false);
+      else this.#stale.delete(name);
       if (text === "") this.#definitions.delete("user", name);
       else if (text !== this.#definitions.get("user", name)) this.#definitions.set("user", name, text);
     }
     this.#options.changed(this.#definitions, revoked);
   }
 
+  /** Takes the users in a view of another shard's leader. That may lack a user for a moment, but never takes a stale ticket later. */
+  followOtherShard(views: readonly UserView[]): void {
+    const isRefused = ({ name, presented, ticket }: UserView): boolean =>
+      ticket === "" && this.#stale.has(name) && presented === this.#tickets.get(name);
+    this.#revoke(views.filter(isRefused).map(({ name }) => name));
+  }
+
+  /** Drops the stale tickets that no client needs. To be called periodically. */
+  poll(): void {
+    const { clock, usersInUse } = this.#options;
+    if (this.#stale.size === 0 || clock.monotonicMs() < this.#checkAtMs) return;
+    this.#checkAtMs = clock.monotonicMs() + staleCheckMs;
+    const used = new Set(usersInUse());
+    const unused = [...this.#stale].filter(([name, wasUnused]) => wasUnused && !used.has(name));
+    for (const name of this.#stale.keys()) this.#stale.set(name, !used.has(name));
+    this.#revoke(unused.map(([name]) => name));
+  }
+
+  #revoke(names: readonly string[]): void {
+    if (names.length === 0) return;
+    for (const name of names) {
+      this.#drop(name);
+      if (name !== defaultUserName) this.#definitions.delete("user", name);
+    }
+    this.#options.changed(this.#definitions, names);
+  }
+
   #present(name: string, ticket: string): void {
-    const { links } = this.#options;
     this.#tickets.set(name, ticket);
-    for (const link of links.openLinks) links.requests.tell(link, ["ticket", name, ticket]);
+    this.#stale.delete(name);
+    this.#tellAll(["ticket", name, ticket]);
+  }
+
+  /** False if the gateway has no ticket of that user. */
+  #drop(name: string): boolean {
+    if (!this.#tickets.delete(name)) return false;
+    this.#stale.delete(name);
+    this.#tellAll(["logout", name]);
+    return true;
+  }
+
+  #tellAll(args: readonly string[]): void {
+    const { links } = this.#options;
+    for (const link of links.openLinks) links.requests.tell(link, args);
   }
 }

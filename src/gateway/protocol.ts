@@ -2,8 +2,9 @@
 // a link between shards (peer/proxy-codec.ts). The gateway's own requests have the client id 0, and begin with one of these words:
 //
 //   status clients version          no reply; for INFO gateways
-//   login user password             the ticket, or no text for a wrong password. The view with that user comes first
+//   login user password held        the ticket, or no text for a wrong password. Unless it is `held`, a view with that user comes first
 //   ticket user ticket              no reply; proves an earlier login
+//   logout user                     no reply; the gateway has dropped that user's ticket
 //   sync                            1 once the gateway has all views, messages and changes of keys from before
 //   history term index crc          1 if the node has committed that entry; 0 from a confirmed leader that has not
 //   follow index kinds              any number of `messages index { sharded channel message }`, with all that the gateway subscribes to
@@ -52,7 +53,7 @@ export interface MemberView {
   readonly responseTimeoutMs: number;
   /** Only from a leader that serves. */
   readonly state?: ShardState;
-  /** With `state`: `default`, and the users whose tickets this link has presented. */
+  /** With `state`: of `default` and the users whose tickets this link has presented, those that have changed; in a new term, all. */
   readonly users?: readonly UserView[];
 }
 
@@ -94,6 +95,8 @@ export interface UserView {
   readonly ticket: string;
   /** As `User.keptText`; "" if the ticket is not valid, except for `default`. */
   readonly text: string;
+  /** The password of the login is gone, or the user is off. The ticket is valid only on the links that have accepted it, and not for long. */
+  readonly isStale?: true;
 }
 
 /** The encoded array of these texts. */

@@ -9,6 +9,8 @@ export const gatewayErrors = {
     "LOADING The addresses in this gateway's join do not all belong to its cluster: see its log, or /readyz",
   clusterPassword:
     "ERR a gateway must not use the nodes' cluster-password: create a user with ACL SETUSER gateway on >password +raft.gateway",
+  tooManyLinks:
+    "ERR max number of gateway links reached: raise maxclients, or the node's limit on open files",
   levelTooLow: (needed: number, level: number): string =>
     `ERR gateways need feature level ${needed}, and this cluster runs at ${level}: upgrade all its nodes`,
 } as const;

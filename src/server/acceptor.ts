@@ -115,7 +115,8 @@ export class Acceptor {
   }
 
   get clientCountMax(): number {
-    return Math.min(this.#options.config.get("maxclients"), this.#options.clientsPossible);
+    const { clientsPossible, config, node } = this.#options;
+    return Math.min(config.get("maxclients"), clientsPossible - (node?.gatewaySocketCount() ?? 0));
   }
 
   /** A failed connection closes its client. An exception from one of our handlers is a bug, and is rethrown. */

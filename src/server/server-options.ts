@@ -76,6 +76,8 @@ export interface NodeServices {
   shardChanges(): ChangesPort;
   /** As `ServerPort.gatewayRefusal`. */
   gatewayRefusal(hello: PeerHello): string | null;
+  /** The file descriptors that the links of gateways use. */
+  gatewaySocketCount(): number;
   /** The fields of INFO gateways. */
   gatewayFields(): readonly Field[];
   /** `host:port` of a connected gateway; "" for any other id. */

@@ -8,10 +8,10 @@ import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
 import { gatewayCommand } from "../../commands/raft/gateway.ts";
 import { gatewayIdMin } from "../../keyspace/subscriber-counts.ts";
 import type { ClusterMember } from "../../node/cluster-member.ts";
-import { transportOptionsOf } from "../../node/configured.ts";
+import { onLinksEncrypted, transportOptionsOf } from "../../node/configured.ts";
 import type { Connection, ConnectionHandlers, Network } from "../../peer/connection.ts";
 import { type Hello, peerVersionOf, refusals } from "../../peer/hello.ts";
-import { errors } from "../../resp/errors.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
 import { gatewayErrors } from "../../resp/gateway-errors.ts";
 import type { MessageKind } from "../../server/messaging/applied-changes.ts";
 import type { Field } from "../../server/metrics/info-section.ts";
@@ -20,6 +20,7 @@ import { gatewayAddressOf, GatewaySession, type SessionEnvironment } from "./gat
 import { MemberViews } from "./member-view.ts";
 import { MessageBacklog } from "./message-backlog.ts";
 import { RelayedLink } from "./relayed-link.ts";
+import { Tickets } from "./tickets.ts";
 
 export interface GatewayServiceOptions extends Pick<
   SessionEnvironment,
@@ -27,6 +28,8 @@ export interface GatewayServiceOptions extends Pick<
 > {
   readonly network: Network;
   readonly featureLevel: number;
+  /** As in `ServerOptions`. */
+  readonly clientsPossible: number;
 }
 
 /** For so long after the last link has ended, messages are kept for a gateway that may come back. */
@@ -34,13 +37,30 @@ const retentionMs = 60_000;
 const tickMsMax = 250;
 /** A link is dropped after this many response timeouts of silence. */
 const silenceFactor = 2;
+/** Of all links and relayed links, unless `maxclients` is higher. */
+const linkCountMax = 10_000;
+/** What a gateway's own user must be allowed to run. */
+const linkArgs = [gatewayCommand.name, ...Array.from({ length: gatewayCommand.arity - 1 }, () => "")];
+
+/** How a link was admitted. */
+interface Admission {
+  readonly user: string;
+  /** `User.creation` of that user. */
+  readonly creation: string;
+  readonly isEncrypted: boolean;
+  readonly close: (reason: string) => void;
+}
 
 /** One for each node. */
 export class GatewayService {
   readonly #options: GatewayServiceOptions;
   readonly #sessions = new Set<GatewaySession>();
   readonly #relays = new Set<RelayedLink>();
+  readonly #admissions = new Map<GatewaySession | RelayedLink, Admission>();
   readonly #views: MemberViews;
+  readonly #tickets: Tickets;
+  /** The one that the sessions have followed. */
+  #ticketsRevision = 0;
   #backlog = new MessageBacklog();
   /** The member that the sessions and the backlog belong to. */
   #member: ClusterMember | null = null;
@@ -59,7 +79,11 @@ export class GatewayService {
   constructor(options: GatewayServiceOptions) {
     this.#options = options;
     this.#views = new MemberViews(options.config);
+    this.#tickets = new Tickets(options.config, options.clock);
     options.config.onChange("requirepass", () => this.usersChanged());
+    onLinksEncrypted(options.config, () =>
+      this.#closeWhere("links have to be encrypted now", ({ isEncrypted }) => !isEncrypted),
+    );
   }
 
   stop(): void {
@@ -69,8 +93,8 @@ export class GatewayService {
   }
 
   /** As `ServerPort.gatewayRefusal`. */
-  refusal({ clusterId, to, version }: Hello): string | null {
-    const { featureLevel, node } = this.#options;
+  refusal({ clusterId, to, user = "", version }: Hello): string | null {
+    const { clientsPossible, config, featureLevel, node, server } = this.#options;
     const { member } = node;
     if (version < peerVersionOf(gatewaysLevel) || version > peerVersionOf(featureLevel))
       return refusals.version(peerVersionOf(featureLevel));
@@ -83,7 +107,19 @@ export class GatewayService {
     if (member.members.length === 0) return errors.noClusterJoining;
     if (clusterId !== "" && clusterId !== node.clusterId) return refusals.cluster;
     if (to !== 0 && to !== member.id && member.memberOf(to) === undefined) return refusals.target;
-    return member.rules.servesGateways ? null : gatewayErrors.levelTooLow(gatewaysLevel, member.level);
+    if (!member.rules.servesGateways) return gatewayErrors.levelTooLow(gatewaysLevel, member.level);
+    // The connection may have logged in before its user was switched off.
+    if (!server.access.allows(user, linkArgs))
+      return errorFor.noPermissionForCommand(user, gatewayCommand.name);
+    const isFull =
+      this.#admissions.size >= Math.max(linkCountMax, config.get("maxclients")) ||
+      server.clientCount + this.socketCount > clientsPossible;
+    return isFull ? gatewayErrors.tooManyLinks : null;
+  }
+
+  /** The file descriptors that gateways use. */
+  get socketCount(): number {
+    return this.#sessions.size + 2 * this.#relays.size;
   }
 
   /** Takes over a connection whose RAFT.GATEWAY was answered; null when it is refused after all. */
@@ -91,30 +127,35 @@ export class GatewayService {
     const member = this.#currentMember();
     if (member === null || this.refusal(hello) !== null) return null;
     const options = transportOptionsOf(this.#options.config, null);
+    const { user = "" } = hello;
+    const creation = this.#options.server.access.user(user)!.creation;
+    const admitted = { user, creation, isEncrypted: connection.isEncrypted === true };
     const wanted = hello.to === member.id ? undefined : member.memberOf(hello.to);
     if (wanted !== undefined) {
       if (hello.from !== 0) return null;
       const address = gatewayAddressOf(hello.address ?? "", connection.remoteAddress);
-      const ended = (): void => void this.#relays.delete(relay);
+      const ended = (): void => void (this.#relays.delete(relay) && this.#admissions.delete(relay));
       const relay = new RelayedLink(
         connection,
         { ...hello, from: member.id, address },
         { ...this.#options, options, address: wanted, ended },
       );
       this.#relays.add(relay);
+      this.#admissions.set(relay, { ...admitted, close: () => relay.closed() });
       return relay;
     }
     const session = new GatewaySession(connection, hello, {
       ...this.#options,
-      ...{ member, options, views: this.#views, backlog: this.#backlog },
+      ...{ member, options, views: this.#views, tickets: this.#tickets, backlog: this.#backlog },
       closeOthers: (kept) => {
         for (const other of [...this.#sessions])
           if (other !== kept && other.hello.process === kept.hello.process)
             other.link.close("the gateway has given up this link");
       },
-      closed: (ended) => void this.#sessions.delete(ended),
+      closed: (ended) => void (this.#sessions.delete(ended) && this.#admissions.delete(ended)),
     });
     this.#sessions.add(session);
+    this.#admissions.set(session, { ...admitted, close: (reason) => session.breakLink(reason) });
     this.#keepRecording();
     this.poll();
     return session.link;
@@ -124,6 +165,7 @@ export class GatewayService {
   poll(): void {
     const member = this.#currentMember();
     if (member !== null) this.#followSharding(member);
+    if (member !== null) this.#followLevels(member);
     if (this.#timer === null && member !== null && hasGatewaySubscribers(member)) this.#keepRecording();
     if (this.#sessions.size === 0 || this.#isPumpScheduled) return;
     this.#isPumpScheduled = true;
@@ -163,11 +205,13 @@ export class GatewayService {
   /** Ends the links of gateways whose own user may no longer open one. */
   usersChanged(): void {
     const { access } = this.#options.server;
-    const args = [gatewayCommand.name, ...Array.from({ length: gatewayCommand.arity - 1 }, () => "")];
-    for (const relay of [...this.#relays]) if (!access.allows(relay.user, args)) relay.closed();
+    this.#closeWhere(
+      "its user has been revoked",
+      ({ creation, user }) => !access.allows(user, linkArgs) || access.user(user)?.creation !== creation,
+    );
     for (const session of this.#sessions) {
-      session.users.changed();
-      if (!access.allows(session.hello.user ?? "", args)) session.breakLink("its user has been revoked");
+      session.users.followUsers();
+      session.checkTracking();
     }
     this.poll();
   }
@@ -176,8 +220,7 @@ export class GatewayService {
   get fields(): readonly Field[] {
     const nowMs = this.#options.clock.monotonicMs();
     const sessions = new Map(Array.from(this.#sessions, (session) => [session.from, session]));
-    const lines = Array.from(sessions.values(), ({ address, from, hello, openedMs, status }, at): Field => {
-      const id = from.toString(16).slice(-8);
+    const lines = Array.from(sessions.values(), ({ address, hello, id, openedMs, status }, at): Field => {
       const user = (hello.user ?? "").replace(/[^\w.@-]/g, "?");
       const seconds = Math.floor((nowMs - openedMs) / 1000);
       return [
@@ -210,6 +253,18 @@ export class GatewayService {
     if (isAlone) this.#backlog.aloneIndex = appliedIndex;
     else if (this.#wasAlone) this.#keepRecording();
     this.#wasAlone = isAlone;
+  }
+
+  #followLevels(member: ClusterMember): void {
+    this.#tickets.follow(member);
+    if (this.#ticketsRevision === this.#tickets.revision) return;
+    this.#ticketsRevision = this.#tickets.revision;
+    for (const { users } of this.#sessions) users.followTickets();
+  }
+
+  #closeWhere(reason: string, isUnwanted: (admission: Admission) => boolean): void {
+    for (const admission of [...this.#admissions.values()])
+      if (isUnwanted(admission)) admission.close(reason);
   }
 
   #closeAll(): void {
@@ -259,7 +314,11 @@ export class GatewayService {
     const nowMs = clock.monotonicMs();
     // If this process has stalled, what the gateways have sent meanwhile is still unread.
     const hasStalled = nowMs - this.#dueMs >= config.get("response-timeout") / 2;
-    for (const { link } of [...this.#sessions]) {
+    if (member !== null) this.#followLevels(member);
+    for (const session of [...this.#sessions]) {
+      const { link, users } = session;
+      users.poll();
+      session.checkTracking();
       if (hasStalled) link.excuseSilence();
       else link.checkSilence(silenceFactor * config.get("response-timeout"));
       link.showLife();

@@ -7,6 +7,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
 import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import type { DeniedAttempt } from "../../engine/permissions/denial-log.ts";
 import { passwordHash } from "../../engine/permissions/password.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import { errorReply } from "../../engine/slots/encoded-replies.ts";
@@ -31,7 +32,7 @@ import { plainAddress } from "../../server/client/admission.ts";
 import type { Server } from "../../server/server.ts";
 import { refusalOfGatewayCall } from "../../shard-entries/gateway-rights.ts";
 import { isRefusedOnGateway } from "../commands.ts";
-import { encodedTexts, positionId, viewId } from "../protocol.ts";
+import { encodedTexts, type MemberView, positionId, viewId } from "../protocol.ts";
 import { optionOfOneNodeIn, withoutSecrets } from "./configuration-calls.ts";
 import { GatewaySubscriptions } from "./gateway-subscriptions.ts";
 import { LocalCalls } from "./local-calls.ts";
@@ -40,6 +41,7 @@ import { hasHistory, positionOf, type MemberViews } from "./member-view.ts";
 import type { MessageBacklog } from "./message-backlog.ts";
 import { ProvenUsers } from "./proven-users.ts";
 import { PushedChanges, type PushedChangesOptions } from "./pushed-changes.ts";
+import type { Tickets } from "./tickets.ts";
 
 export interface SessionEnvironment extends Pick<
   LinkEnvironment,
@@ -51,6 +53,7 @@ export interface SessionEnvironment extends Pick<
   readonly member: ClusterMember;
   readonly server: Server;
   readonly views: MemberViews;
+  readonly tickets: Tickets;
   readonly backlog: MessageBacklog;
   readonly keys: PushedChangesOptions["keys"];
   /** Closes the other links of the session's gateway. */
@@ -60,6 +63,8 @@ export interface SessionEnvironment extends Pick<
 
 /** Of `response-timeout`; a gateway shows life twice in each. */
 const missedLifeShare = 0.75;
+/** Far above the clients that one process can serve. */
+const standInCountMax = 250_000;
 const yes = ["1"];
 const no = ["0"];
 
@@ -82,11 +87,16 @@ export class GatewaySession implements TargetSession {
   readonly #calls: LocalCalls;
   /** Of the last position that was pushed. */
   #toldIndex = 0;
-  /** The revisions of the view and of the users that were pushed last. */
-  #pushed = { view: -1, users: -1 };
+  /** The revision of the view that was pushed last. */
+  #pushedRevision = -1;
+  /** Changes whenever the gateway may have ignored earlier views, and so needs all its users again. */
+  #usersEpoch = "";
+  #isFlushScheduled = false;
+  /** Set while changed keys are pushed. `lossRevision` is that of the users who were found to be allowed to know them. */
+  #tracking: { lossRevision: number; readonly answer: (texts: readonly string[]) => void } | null = null;
 
   constructor(connection: Connection, hello: Hello, environment: SessionEnvironment) {
-    const { clock, config, server } = environment;
+    const { clock, config, server, tickets } = environment;
     this.#environment = environment;
     this.hello = hello;
     this.from = gatewayIdMin + Number.parseInt(passwordHash(hello.process ?? "").slice(0, 10), 16);
@@ -96,9 +106,16 @@ export class GatewaySession implements TargetSession {
       closed: () => this.#closed(),
     });
     this.link = this.#frames.link;
-    this.users = new ProvenUsers(server.access, config);
+    this.users = new ProvenUsers({
+      ...{ access: server.access, clock, tickets },
+      catchUp: (done) => {
+        if (environment.member.disposition === "serve") done(true);
+        else if (!environment.node.catchUp(done)) done(false);
+      },
+      refused: (user) => this.#recordDenial({ kind: "auth", object: "AUTH", user }),
+    });
     this.#subscriptions = new GatewaySubscriptions(this.users);
-    this.#calls = new LocalCalls(server, connection.remoteAddress);
+    this.#calls = new LocalCalls(server, config, connection.remoteAddress);
     this.changes = new PushedChanges({
       ...environment,
       subscriptions: this.#subscriptions,
@@ -108,6 +125,11 @@ export class GatewaySession implements TargetSession {
 
   get open(): boolean {
     return this.link.usable;
+  }
+
+  /** As INFO gateways shows it. */
+  get id(): string {
+    return this.from.toString(16).slice(-8);
   }
 
   /** `host:port` at which the gateway serves, with the host from which it connects. */
@@ -125,6 +147,8 @@ export class GatewaySession implements TargetSession {
     const user = name === "" ? null : this.users.user(name);
     if (user !== null && !found.isForNodes) return null;
     if (user === null && name !== "" && !found.isForNodes) return errors.noAuth;
+    // A gateway without a user has nothing to add to the log.
+    if (user === null && found.isWrite && !this.users.hasRecentUser) return errors.noAuth;
     const { clock, commands, member } = this.#environment;
     const context = { commands, keyspace: member.replica.stateMachine.keyspace, wallMs: clock.wallMs() };
     return refusalOfGatewayCall(context, user, found, stringsOf(args));
@@ -141,10 +165,12 @@ export class GatewaySession implements TargetSession {
   /** Pushes the view if it has changed, and then the messages. As `PushedChanges.pump`. */
   pump(tellsIndex: boolean): void {
     const { member, node, views } = this.#environment;
-    if (this.#pushed.view !== views.revision || this.#pushed.users !== this.users.revision) {
-      this.#pushed = { view: views.revision, users: this.users.revision };
-      const view = views.viewOf(member, node.clusterId);
-      this.#answer(viewId, [JSON.stringify(view.state ? { ...view, users: this.users.views } : view)]);
+    if (
+      this.#pushedRevision !== views.revision ||
+      (this.users.hasChanges && member.disposition === "serve")
+    ) {
+      this.#pushedRevision = views.revision;
+      this.#answer(viewId, [JSON.stringify(this.#withUsers(views.viewOf(member, node.clusterId)))]);
     }
     const { appliedIndex } = member.replica.stateMachine;
     if (tellsIndex && member.disposition === "serve" && appliedIndex !== this.#toldIndex) {
@@ -152,6 +178,23 @@ export class GatewaySession implements TargetSession {
       this.#answer(positionId, positionOf(member));
     }
     this.changes.pump(appliedIndex, tellsIndex);
+  }
+
+  /** A gateway takes its users from the leader of its home, and gets another home only when a shard has gone. */
+  #withUsers(view: MemberView): MemberView {
+    if (view.state === undefined) return view;
+    const epoch = `${view.term} ${view.state.sharding?.gone.length ?? 0}`;
+    const users = this.users.takeViews(epoch !== this.#usersEpoch);
+    this.#usersEpoch = epoch;
+    return { ...view, users };
+  }
+
+  /** The gateway may have lost users, and with them the right to hear of changed keys. */
+  checkTracking(): void {
+    const tracking = this.#tracking;
+    if (tracking === null || tracking.lossRevision === this.users.lossRevision) return;
+    tracking.lossRevision = this.users.lossRevision;
+    if (!this.#mayTrack) this.#track(false, tracking.answer);
   }
 
   #flush(): void {
@@ -171,12 +214,27 @@ export class GatewaySession implements TargetSession {
           else visit(item);
         }),
     });
+    if (this.users.isOverLimit || this.#subscriptions.isOverLimit)
+      this.#refuse("it has sent too many tickets or subscriptions that are not valid");
+    else if (member.proxyTarget.clientCountOf(this) > standInCountMax)
+      this.#refuse("it has too many clients");
+  }
+
+  #refuse(reason: string): void {
+    if (this.open)
+      this.#environment.logger.warning(`Closed the link of the gateway ${this.address}: ${reason}`);
+    this.breakLink(reason);
+  }
+
+  #recordDenial(denial: Pick<DeniedAttempt, "kind" | "object" | "user">): void {
+    const client = `addr=${this.address} gateway=${this.id} gateway-user=${this.hello.user ?? ""}`;
+    this.#environment.server.access.recordDenial({ ...denial, context: "toplevel", client });
   }
 
   #take(request: ProxyRequest<readonly string[]>): void {
     const { member, node } = this.#environment;
     const [word, ...words] = request.args;
-    const [first = "", second = ""] = words;
+    const [first = "", second = "", third = ""] = words;
     const answer = (texts: readonly string[]): void =>
       this.#answer(request.requestId, texts, recipientOf(word));
     switch (word) {
@@ -188,12 +246,15 @@ export class GatewaySession implements TargetSession {
         return;
       case "login":
         return this.#whenCurrent(request, () => {
-          const ticket = this.users.logIn(first, second);
+          const ticket = this.users.logIn(flatCopyOf(first), second, third);
           return ticket === null ? [] : [ticket];
         });
       case "ticket":
         this.users.present(flatCopyOf(first), flatCopyOf(second));
         return this.#flushSoon();
+      case "logout":
+        this.users.logOut(first);
+        return this.checkTracking();
       case "sync":
         return this.#whenCurrent(request, () => yes);
       case "history":
@@ -213,14 +274,13 @@ export class GatewaySession implements TargetSession {
       case "subscribe":
         return this.#subscribe(words, (isCounted) => answer(isCounted ? yes : no));
       case "track":
-        if (first === "1" && this.#mayTrack) return this.changes.track(answer);
-        this.changes.stopTracking();
-        return answer(["refused"]);
+        return this.#track(first === "1" && this.#mayTrack, answer);
       case "call":
         return this.#call({ ...request, args: words });
       case "cancel":
         return this.#calls.cancel(Number(first));
       case "push-users":
+        if (!this.users.hasRecentUser) return answer(no);
         return node.pushUsers(words, (isEverywhere) => answer(isEverywhere ? yes : no))
           ? undefined
           : answer(yes);
@@ -238,7 +298,14 @@ export class GatewaySession implements TargetSession {
   }
 
   #flushSoon(): void {
-    this.#environment.clock.endOfTurn(() => this.open && this.#flush());
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
+    this.#environment.clock.endOfTurn(() => {
+      this.#isFlushScheduled = false;
+      if (!this.open) return;
+      this.users.poll();
+      this.#flush();
+    });
   }
 
   /** Answers once this node has confirmed that it leads, after the pushes that are due. Otherwise the request is returned. */
@@ -260,11 +327,18 @@ export class GatewaySession implements TargetSession {
     if (!node.afterEviction(confirm)) confirm();
   }
 
+  #track(isOn: boolean, answer: (texts: readonly string[]) => void): void {
+    this.#tracking = isOn ? { lossRevision: this.users.lossRevision, answer } : null;
+    if (isOn) return this.changes.track(answer);
+    this.changes.stopTracking();
+    answer(["refused"]);
+  }
+
   /** As in Redis, that permission shows the names of all keys that change. */
   get #mayTrack(): boolean {
     const args = ["client", "tracking", "on"];
     const found = this.#environment.commands.lookup(args);
-    return found.kind === "command" && this.users.all.some((user) => denialFor(user, found, args) === null);
+    return found.kind === "command" && this.users.some((user) => denialFor(user, found, args) === null);
   }
 
   /** The leader writes the counts to the log, as a node does for its own subscribers. */
@@ -272,14 +346,15 @@ export class GatewaySession implements TargetSession {
     const { member, node } = this.#environment;
     // The messages of earlier entries are not for the new subscribers.
     this.#flush();
+    const { keyspace } = member.replica.stateMachine;
     const changes = this.#subscriptions.update(
       words,
       all === "1",
       kinds === "all" ? subscriptionKinds : ["shard"],
+      (kind, name) => keyspace.subscribers.ofNode(this.from, kind)?.has(name) === true,
     );
     if (member.disposition !== "serve") return done(false);
     const head = [subscribersCommand.name, String(this.from)];
-    const { keyspace } = member.replica.stateMachine;
     if (all === "1" && keyspace.subscribers.ofNode(this.from, "channel") !== undefined)
       node.calls.write(head, () => undefined);
     if (changes.length === 0) return done(true);

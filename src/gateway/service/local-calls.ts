@@ -2,6 +2,7 @@
 // like any other.
 
 import { bytesOf } from "../../base/byte-strings.ts";
+import type { Config } from "../../config/config.ts";
 import { errorReply } from "../../engine/slots/encoded-replies.ts";
 import { errors } from "../../resp/errors.ts";
 import { ReplyParser } from "../../resp/reply-parser.ts";
@@ -11,6 +12,9 @@ import type { Server } from "../../server/server.ts";
 
 /** The replies come from this node. */
 const replyLimits = { maxDepth: 64, maxReplyBytes: Number.MAX_SAFE_INTEGER };
+
+/** Of one link, unless `maxclients` is higher. A gateway has at most one for each of its clients. */
+const callCountMax = 10_000;
 
 /** A command, and the state of the connection on which it came. */
 export interface LocalCall {
@@ -23,13 +27,15 @@ export interface LocalCall {
 /** One for each link. */
 export class LocalCalls {
   readonly #server: Server;
+  readonly #config: Config;
   readonly #address: string;
   /** By request id. */
   readonly #clients = new Map<number, Client>();
 
   /** `address` is the gateway's host. */
-  constructor(server: Server, address: string) {
+  constructor(server: Server, config: Config, address: string) {
     this.#server = server;
+    this.#config = config;
     this.#address = address;
   }
 
@@ -44,6 +50,8 @@ export class LocalCalls {
       server.clock.endOfTurn(() => client.connection.socketClosed());
     };
     this.cancel(requestId);
+    if (this.#clients.size >= Math.max(callCountMax, this.#config.get("maxclients")))
+      return done(bytesOf(errorReply(errors.maxClients)));
     const client = server.adopt({
       followerMode: "standalone",
       remoteAddress: this.#address,

@@ -19,7 +19,7 @@ export interface OutcomesAsker {
   readonly node: Pick<ClusterNode, "calls">;
   readonly member: ClusterMember;
   readonly gatewayId: number;
-  readonly users: Pick<ProvenUsers, "user">;
+  readonly users: Pick<ProvenUsers, "hasRecentUser" | "user">;
   readonly closeOtherLinks: () => void;
 }
 
@@ -36,7 +36,8 @@ export function askOutcomes(
     writes.push({ requestId, term, index, waiterId });
   }
   const term = member.raft.currentTerm;
-  if (member.disposition !== "serve" || !writes.some((write) => write.term === term))
+  const mayFence = member.disposition === "serve" && asker.users.hasRecentUser;
+  if (!mayFence || !writes.some((write) => write.term === term))
     return done(outcomeTextsOf(asker, writes, 0));
   closeOtherLinks();
   node.calls.write(barrier, (error) => {

@@ -9,7 +9,6 @@ import type { TransportOptions } from "../../peer/transport-options.ts";
 
 /** Passes bytes both ways until either connection ends. */
 export class RelayedLink implements ConnectionHandlers {
-  readonly user: string;
   readonly #connection: Connection;
   readonly #toGateway: SendQueue;
   readonly #handshake: Handshake;
@@ -22,7 +21,6 @@ export class RelayedLink implements ConnectionHandlers {
   #isOpen = true;
 
   constructor(connection: Connection, hello: Hello, environment: RelayEnvironment) {
-    this.user = hello.user ?? "";
     this.#connection = connection;
     this.#toGateway = new SendQueue(connection);
     this.#queuedBytesMax = environment.options.proxyQueueBytesMax;

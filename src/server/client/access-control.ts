@@ -218,10 +218,15 @@ export class AccessControl implements AccessPort {
 
   /** Notes for ACL LOG that a client was refused something. */
   noteDenial(client: ClientPort, { kind, object, user, context, count = 1 }: NotedDenial): void {
-    const { statistics, wallMs } = this.#options;
-    statistics.denied[kind] += count;
     context ??= client.transaction.isOpen ? "multi" : "toplevel";
-    this.denials.add({ kind, object, user, context, client: client.describe() }, wallMs(), count);
+    this.recordDenial({ kind, object, user, context, client: client.describe() }, count);
+  }
+
+  /** As `noteDenial`, also for a gateway, which is no client. */
+  recordDenial(attempt: DeniedAttempt, count = 1): void {
+    const { statistics, wallMs } = this.#options;
+    statistics.denied[attempt.kind] += count;
+    this.denials.add(attempt, wallMs(), count);
   }
 
   #findDefault(): User {

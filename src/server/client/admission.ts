@@ -1,5 +1,5 @@
 // Which connections are let in: maxclients, and protected mode, which keeps strangers out of a server that nobody has
-// set up yet. Another node comes as a client does and only then says what it is; clients that fill the server must not
+// set up yet. Another node or a gateway comes as a client does and only then says what it is; clients that fill the server must not
 // keep it out, or a cluster whose links broke would stay without a leader. So above maxclients there is a little room
 // for guests: connections that have a moment to become a link, and are told what the refusal is otherwise.
 
@@ -28,9 +28,9 @@ export function guestsFor(clientsPossible: number): number {
   return Math.min(32, Math.ceil(clientsPossible / 4));
 }
 
-/** Whether a guest may send this: the two commands with which a link begins. */
+/** Whether a guest may send this: the commands with which a link begins. */
 export function isForGuests(command: string): boolean {
-  return /^(?:auth|raft\.peer)$/i.test(command);
+  return /^(?:auth|raft\.peer|raft\.gateway)$/i.test(command);
 }
 
 /** Whether this would-be command begins a line of an HTTP request that a browser sends to wherever a page tells it to. */

@@ -71,8 +71,8 @@ export interface ProxyTargetOptions extends AdmittingLeader {
 /** The link of another node, or of a gateway. */
 export interface TargetSession extends ProxySession {
   readonly gateway?: {
-    /** The error reply to a request that the gateway may not make; else null. */
-    refusalOf(item: ProxyRequest, found: FoundCommand): string | null;
+    /** The request as it is to run, or the error reply if the gateway may not make it. */
+    admit(item: ProxyRequest, found: FoundCommand): ProxyRequest | string;
     /** Ends the link if the gateway has missed a sign of life. */
     dropIfSilent(): void;
   };
@@ -391,9 +391,9 @@ class ProxiedClient implements Requester, Recipient {
     if (found.command.scope !== "data")
       return this.#answerError(item, errorFor.unknownCommand(stringsOf(item.args)));
     if (item.dbIndex >= databaseCount) return this.#answerError(item, errors.databaseOutOfRange);
-    const refusal = this.#session.gateway?.refusalOf(item, found) ?? null;
-    if (refusal !== null) return this.#answerError(item, refusal);
-    const request = this.#loggedFormOf(item, found) ?? Request.take(this, found, item.args, item.dbIndex);
+    const admitted = this.#session.gateway?.admit(item, found) ?? item;
+    if (typeof admitted === "string") return this.#answerError(item, admitted);
+    const request = this.#loggedFormOf(item, found) ?? Request.take(this, found, admitted.args, item.dbIndex);
     const outcome = this.#admit(item, found, request);
     if (outcome === null && submit(this.#options, request)) return true;
     request.release();

@@ -24,8 +24,9 @@ import { top } from "./cli/top.ts";
 import { wait } from "./cli/wait.ts";
 import { firstUsers } from "./commands/acl/first-users.ts";
 import { ConfigError } from "./config/config-error.ts";
+import type { Config } from "./config/config.ts";
 import { type HelpFrame, helpText, printedConfig, shortHelpText } from "./config/help.ts";
-import { parseArguments } from "./config/load.ts";
+import { type Invocation, parseArguments } from "./config/load.ts";
 import { startFiles } from "./config/start-files.ts";
 import { serveGateway } from "./serve-gateway.ts";
 import { seedStringHash } from "./values/collections/string-hash.ts";
@@ -155,12 +156,14 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
   if (argv[0] === "help") return printHelp(helpText);
   const host = hostLinkOf(argv);
   startFiles.inherit(env);
-  const invocation = parseArguments(host === null ? argv : argv.slice(2), {
+  const surroundings = {
     env,
     files: startFiles,
     subcommands: Object.keys(subcommands),
     readUsers: firstUsers,
-  });
+  };
+  const parse = (): Invocation => parseArguments(host === null ? argv : argv.slice(2), surroundings);
+  const invocation = parse();
   switch (invocation.kind) {
     case "version":
       console.log(`vlot ${vlotVersion} (${vlotCommit})`);
@@ -173,9 +176,10 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
     case "subcommand":
       return runSubcommand(invocation.name, invocation.args, env);
     case "serve": {
+      const loadAgain = (): Config => (parse() as typeof invocation).config;
       if (host !== null) {
         // The file is that of all nodes on this machine: what one of them would write to it is not true of the others.
-        const own = { configFile: null, supervisor: "host", host, listening: null } as const;
+        const own = { configFile: null, supervisor: "host", host, listening: null, loadAgain } as const;
         const start = invocation.config.get("role") === "gateway" ? serveGateway : serve;
         return start({ ...invocation, ...own, rootDirectory: rootOf(invocation.config.get("dir")) });
       }
@@ -184,10 +188,10 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       if (isDaemon && !isInBackground()) process.exit(await runInBackground(argv));
       const listening = isDaemon ? releaseStarter : null;
       const { config } = invocation;
-      const own = { supervisor, listening, host: null, rootDirectory: config.get("dir") };
+      const own = { supervisor, listening, loadAgain, host: null, rootDirectory: config.get("dir") };
       if (config.get("role") === "gateway") return serveGateway({ ...invocation, ...own });
       if (needsHost(config, new SystemDisk()))
-        return serveSeveral({ argv, config, supervisor, listening, command: selfCommand });
+        return serveSeveral({ argv, config, loadAgain, supervisor, listening, command: selfCommand });
       removeMarksBeyond(config.get("dir"), 1);
       serve({ ...invocation, ...own });
     }

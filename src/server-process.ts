@@ -6,6 +6,8 @@ import { messageOf } from "./base/message-of.ts";
 import { featureLevel, redisVersion, vlotCommit, vlotVersion } from "./base/version.ts";
 import { ConfigError, startExitStatus } from "./config/config-error.ts";
 import type { Config } from "./config/config.ts";
+import { reloadJoin, reloadSecrets, takeJoin } from "./config/reload.ts";
+import { startFiles } from "./config/start-files.ts";
 import type { CommandTable } from "./engine/table.ts";
 import type { HostLink } from "./host/host-link.ts";
 import { BunNetwork } from "./peer/sockets/bun-network.ts";
@@ -37,6 +39,8 @@ export interface ServeOptions {
   readonly config: Config;
   /** Null without one. */
   readonly configFile: string | null;
+  /** Reads all options as at the start, or throws ConfigError. */
+  readonly loadAgain: () => Config;
   /** To be logged first. */
   readonly warnings: readonly string[];
   readonly supervisor: Supervisor | null;
@@ -150,10 +154,12 @@ export class ServerProcess {
       shutdown: this.#served().shutdown,
       hangUp: () => {
         this.#reopenLog();
+        this.#reloadOptions();
         this.security.reload();
       },
       exit: (status) => this.exit(status),
     });
+    this.#options.host?.onJoin((text) => takeJoin(this.#config, text, logger));
     this.#options.host?.onGone(() =>
       this.#served().shutdown.start({ reason: "The host process is gone", now: false, aborted: null }),
     );
@@ -250,6 +256,14 @@ export class ServerProcess {
     this.logger.warning(
       `supervised ${supervised} has no effect: ${supervisorVariables[supervised]} is not in the environment`,
     );
+  }
+
+  /** A hosted node has no configuration file, and gets `join` from its host. */
+  #reloadOptions(): void {
+    const { config, configFile, loadAgain } = this.#options;
+    startFiles.forgetRegularFiles();
+    reloadSecrets(config, startFiles, this.logger);
+    if (configFile !== null) reloadJoin(config, loadAgain, this.logger);
   }
 
   /** If the file cannot be reopened, logging continues in the open one. */

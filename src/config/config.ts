@@ -36,11 +36,18 @@ export interface Origin {
   readonly detail: string;
 }
 
+/** A value from a file, a variable or a flag. */
+export interface Loaded {
+  readonly text: string;
+  readonly origin: Origin;
+}
+
 /** Which names a listing uses: Redis' CONFIG GET (`raft.follower-proxy`) or RAFT.CONFIG GET (`follower-proxy`). */
 export type NameStyle = "redis" | "raft";
 
 const builtIn: Origin = { kind: "default", detail: "" };
 const setAtRuntime: Origin = { kind: "set", detail: "CONFIG SET" };
+const reloaded: Origin = { kind: "file", detail: "SIGHUP" };
 
 /** Gives the value of an option: that of the moment, or one that it is to have. */
 export type OptionReader = <Name extends OptionName>(name: Name) => OptionValue<Name>;
@@ -61,6 +68,8 @@ class Setting {
   readonly row: NamedRow;
   /** Of the node's own value. */
   origin = builtIn;
+  /** What the process has read last, whatever CONFIG SET has done since; null for nothing. */
+  loaded: Loaded | null = null;
   listeners: (() => void)[] = [];
   /** The node's own. Null while it has its default and nobody has asked for that: to read them all takes 6 ms of a start. */
   #own: Content | null = null;
@@ -160,6 +169,12 @@ export class Config {
     return this.#setting(name).origin;
   }
 
+  /** The value that `load` or `reload` has given last, or the default. */
+  loaded(name: OptionName): Loaded {
+    const { loaded, row } = this.#setting(name);
+    return loaded ?? { text: defaultOf(row).text, origin: builtIn };
+  }
+
   /** Calls `listener` after every CONFIG SET that changed the option; all of one CONFIG SET are in place by then. */
   onChange<Name extends OptionName>(name: Name, listener: (value: OptionValue<Name>) => void): void {
     const setting = this.#setting(name);
@@ -203,7 +218,20 @@ export class Config {
     if ("error" in parsed) return parsed.error;
     for (const change of withTwin({ setting, ...parsed }, this.#twinOf(setting))) {
       change.setting.set(change, origin);
+      change.setting.loaded = { text: change.text, origin };
     }
+    return null;
+  }
+
+  /** As `load`, for a running process whose files have changed: judges and listeners are called as for `set`. */
+  reload(texts: ReadonlyMap<OptionName, string>): string | null {
+    const changes = this.#parse(
+      new Map(Array.from(texts, ([name, text]) => [this.#setting(name), { name, text }])),
+    );
+    if (typeof changes === "string") return changes.slice(changes.indexOf(" - ") + 3);
+    for (const { setting, text } of changes.options)
+      setting.loaded = { text, origin: setting.loaded?.origin ?? reloaded };
+    this.#apply(changes, reloaded);
     return null;
   }
 
@@ -350,10 +378,10 @@ export class Config {
     return null;
   }
 
-  #apply({ options: changes, ignored }: Changes): void {
+  #apply({ options: changes, ignored }: Changes, origin = setAtRuntime): void {
     for (const [name, text] of ignored) this.#ignored.set(name, text);
     const changed = changes.filter(({ setting, text }) => setting.own.text !== text);
-    for (const change of changed) change.setting.set(change, setAtRuntime);
+    for (const change of changed) change.setting.set(change, origin);
     for (const { setting } of changed) for (const listener of setting.listeners) listener();
   }
 

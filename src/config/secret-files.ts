@@ -66,7 +66,7 @@ export function readSecretFile(path: string, place: string, files: Configuration
     throw badFile(place, `cannot read the secret from '${path}': ${messageOf(cause)}`);
   }
   const secret = withoutMark(text).replace(/\r?\n$/, "");
-  const problem = problemOf(secret);
+  const problem = problemOfSecret(secret);
   if (problem !== null) throw badFile(place, `'${path}' ${problem}`);
   return secret;
 }
@@ -84,7 +84,8 @@ export function keyPasswordIn(env: Environment, variable: string): string {
   return bytes === undefined ? (env[variable] ?? "") : textOf(bytes);
 }
 
-function problemOf(secret: string): string | null {
+/** Why a file cannot hold this secret; null if it can. */
+export function problemOfSecret(secret: string): string | null {
   if (secret.length > secretBytesMax) return `is too large: a secret has at most ${secretBytesMax} bytes`;
   if (/^[ \t\r\n]*$/.test(secret)) return "is empty: write the secret to it";
   if (isUtf16(secret)) return "is in UTF-16: save it as UTF-8";

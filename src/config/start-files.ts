@@ -45,6 +45,11 @@ class StartFiles implements ConfigurationFiles {
     return file.text;
   }
 
+  /** From now on `read` gives the current contents of regular files. */
+  forgetRegularFiles(): void {
+    this.#files = this.#files.filter(({ inode }) => inode === null);
+  }
+
   /** Regular files are read again, so that a restarted node gets their current contents. If that fails, the child tries too, and reports it. */
   forChild(): ChildInput {
     const files = this.#files.flatMap((file) =>

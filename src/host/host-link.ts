@@ -3,6 +3,10 @@
 // first shard which nodes of others run beside them:
 //
 //   RUNNING=1,3          by how much higher their ports are
+//
+// It tells every node when the configuration file has other addresses to join:
+//
+//   JOIN=m1:6380,m2:6380
 
 import { usageError } from "../config/config-error.ts";
 import type { Siblings } from "../node/coordination/member.ts";
@@ -10,6 +14,7 @@ import type { SlotRange } from "../shard-state/slots.ts";
 
 const hostedCommand = "run-node";
 const runningWord = "RUNNING=";
+const joinWord = "JOIN=";
 
 /** The arguments before the options of a hosted node. `siblingCount` is the number of other shards that its shard has to connect. */
 export function hostedWords(siblingCount: number): readonly string[] {
@@ -19,6 +24,11 @@ export function hostedWords(siblingCount: number): readonly string[] {
 /** The message that lists the running nodes of the other shards, by the offsets of their ports. */
 export function runningMessage(distances: readonly number[]): string {
   return runningWord + distances.join();
+}
+
+/** The message with a node's new value of `join`. */
+export function joinMessage(text: string): string {
+  return joinWord + text;
 }
 
 /** Sends a message to a hosted node; false if that is exiting or has exited. */
@@ -42,6 +52,8 @@ export interface HostLink {
   readonly firstSlots: readonly SlotRange[] | undefined;
   /** False when it is gone. */
   readonly notify: (text: string) => boolean;
+  /** `callback` gets each new value of `join`. */
+  readonly onJoin: (callback: (text: string) => void) => void;
   readonly onGone: (callback: () => void) => void;
 }
 
@@ -55,6 +67,10 @@ export function hostLinkOf(argv: readonly string[]): HostLink | null {
     siblings: count === 0 ? undefined : siblingsByMessage(count),
     firstSlots: count === 0 ? [] : undefined,
     notify: (text) => process.connected === true && process.send?.(text) !== false,
+    onJoin: (callback) =>
+      void process.on("message", (message) => {
+        if (String(message).startsWith(joinWord)) callback(String(message).slice(joinWord.length));
+      }),
     onGone: (callback) => void process.on("disconnect", callback),
   };
 }

@@ -63,6 +63,11 @@ export class Host {
     for (const node of this.#nodes) node.signal(name);
   }
 
+  /** `textOf` gives the new value of `join` for the node with an index. */
+  setJoin(textOf: (at: number) => string): void {
+    for (const [at, node] of this.#nodes.entries()) node.setJoin(textOf(at));
+  }
+
   #changed(): void {
     const { ended, listening } = this.#options;
     const fallen = this.#failure ?? this.#nodes.find(({ endStatus }) => (endStatus ?? 0) !== 0);

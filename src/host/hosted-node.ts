@@ -10,8 +10,8 @@ import {
   usageExitStatus,
 } from "../config/config-error.ts";
 import { startFiles } from "../config/start-files.ts";
-import { tellNode } from "./host-link.ts";
-import type { PlannedNode } from "./plan.ts";
+import { joinMessage, tellNode } from "./host-link.ts";
+import { type PlannedNode, withJoin } from "./plan.ts";
 
 export interface HostedNodeOptions {
   readonly node: PlannedNode;
@@ -36,6 +36,8 @@ export class HostedNode {
   #restart: Timer | null = null;
   #pauseMs = pauseMinMs;
   #isStopping = false;
+  /** Null while it is as planned. */
+  #join: string | null = null;
   /** The final exit status; null while the node runs or will be restarted. */
   endStatus: number | null = null;
   /** The status of its last exit, even if it was restarted since. */
@@ -61,7 +63,7 @@ export class HostedNode {
     this.#restart = null;
     try {
       const child = Bun.spawn({
-        ...command(node.args),
+        ...command(this.#join === null ? node.args : withJoin(node.args, this.#join)),
         // Ctrl-C in a terminal would reach it beside the host's signal, and the second one ends a node at once.
         detached: true,
         ...startFiles.forChild(),
@@ -108,6 +110,12 @@ export class HostedNode {
   #print(line: string): void {
     this.lastLine = line;
     this.#options.print(line);
+  }
+
+  /** Gives the node another value of `join`, also for its restarts. */
+  setJoin(text: string): void {
+    this.#join = text;
+    if (this.#child !== null) tellNode(this.#child, joinMessage(text));
   }
 
   /** Sends a message to the node, if it runs. */

@@ -88,11 +88,23 @@ function ownOptions(config: Config, at: number): Map<string, string> {
   for (const name of portOptions) if (config.get(name) !== 0) own.set(name, String(config.get(name) + at));
   const address = config.get("addr");
   if (address !== null) own.set("addr", formatAddress({ ...address, port: address.port + at }));
-  const others = config.get("join").map(({ host, port }) => formatAddress({ host, port: port + at }));
-  if (others.length > 0) own.set("join", others.join(","));
+  if (config.get("join").length > 0) own.set("join", joinOf(config, at));
   for (const name of ["logfile", "pidfile"] as const) if (config.get(name) !== "") own.set(name, "");
   if (at > 0 && config.get("unixsocket") !== "") own.set("unixsocket", "");
   return own;
+}
+
+/** The option `join` of the node with index `at`. */
+export function joinOf(config: Config, at: number): string {
+  return config
+    .get("join")
+    .map(({ host, port }) => formatAddress({ host, port: port + at }))
+    .join(",");
+}
+
+/** The arguments of a planned node with another value of `join`. */
+export function withJoin(args: readonly string[], text: string): readonly string[] {
+  return [...args.filter((arg) => !arg.startsWith("--join=")), `--join=${text}`];
 }
 
 function refuseSharedPorts(config: Config, count: number): void {

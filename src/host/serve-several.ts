@@ -5,6 +5,8 @@ import { messageOf } from "../base/message-of.ts";
 import { vlotCommit, vlotVersion } from "../base/version.ts";
 import { ConfigError, foreignExitStatus, startExitStatus } from "../config/config-error.ts";
 import type { Config } from "../config/config.ts";
+import { reloadJoin } from "../config/reload.ts";
+import { startFiles } from "../config/start-files.ts";
 import { demandExecutableMemory } from "../node/executable-memory.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import { platform } from "../platform/platform.ts";
@@ -18,13 +20,15 @@ import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { StorageError } from "../storage/errors.ts";
 import { Host, type HostOptions } from "./host.ts";
 import { withMemberMarks } from "./member-marks.ts";
-import { type PlannedNode, planNodes } from "./plan.ts";
+import { joinOf, type PlannedNode, planNodes } from "./plan.ts";
 
 export interface SeveralOptions extends Pick<HostOptions, "command" | "listening" | "supervisor"> {
   /** The command line as the program received it. */
   readonly argv: readonly string[];
   /** The configuration that results from the command line. */
   readonly config: Config;
+  /** As in `ServeOptions`. */
+  readonly loadAgain: () => Config;
 }
 
 const standardErrorFd = 2;
@@ -81,6 +85,8 @@ export function serveSeveral(options: SeveralOptions): void {
     } catch (error) {
       logger.warning(`Could not reopen the log file: ${messageOf(error)}`);
     }
+    startFiles.forgetRegularFiles();
+    if (reloadJoin(config, options.loadAgain, logger)) host.setJoin((at) => joinOf(config, at));
     host.signal("SIGHUP");
   });
   pidFile.write();

@@ -78,9 +78,14 @@ export class AccessControl implements AccessPort {
     config.onChange("cluster-password", () => this.#lookAfterNodes());
     config.onChange("requirepass", (password) => {
       this.#nodePassword = hashOf(password);
-      this.#isPasswordOwn = options.cluster.clusterId === "";
+      // A password from the node's file counts as it would after a restart.
+      const isReloaded = config.origin("requirepass").kind !== "set";
+      this.#isPasswordOwn = isReloaded || options.cluster.clusterId === "";
+      this.#wasOpenBefore ||=
+        isReloaded && usersOf(this.#definitions, options.commands).get(defaultUserName)!.needsNoPassword;
       this.#default = this.#findDefault();
       this.#lookAfterNodes();
+      if (isReloaded) this.#warnOfIgnoredPassword();
       options.changed();
     });
   }

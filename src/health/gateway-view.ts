@@ -1,5 +1,6 @@
 // The gateways of a cluster. No node knows all of them, because a gateway is not a member: each node lists those that have a link to it.
 
+import { defaultUserName } from "../engine/permissions/user.ts";
 import type { Finding } from "./finding.ts";
 import { type InfoFields, partsOf } from "./info-fields.ts";
 import { cliAddress } from "./phrases.ts";
@@ -136,6 +137,25 @@ export function gatewayFindings(
       ),
     ];
   });
+}
+
+/** Gateways that log in as `default`, in a cluster that has passwords. */
+export function gatewayUserFindings(
+  nodes: readonly (LinkedNode & { readonly needsPassword: boolean | null })[],
+): readonly Finding[] {
+  const guarded = nodes.find(({ needsPassword }) => needsPassword === true);
+  const some = gatewayViews(nodes).filter(({ user }) => user === defaultUserName);
+  if (guarded === undefined || some.length === 0) return [];
+  const subject =
+    some.length === 1 ? `The gateway ${namesOf(some)} logs` : `The gateways ${namesOf(some)} log`;
+  return [
+    {
+      severity: "hint",
+      text: `${subject} in as the user default, although a gateway needs no access to data.`,
+      advice: "Create a user for gateways, and set gateway-user and gateway-password-file on each gateway.",
+      command: `redis-cli ${cliAddress(guarded)} ACL SETUSER gateway on ">$PASSWORD" +raft.gateway`,
+    },
+  ];
 }
 
 const namesMax = 5;

@@ -14,7 +14,7 @@ import { differentArchives } from "./archive-rules.ts";
 import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
 import { recoverAdvice, restoreAdvice } from "./empty-nodes.ts";
 import { type Finding, worstFirst } from "./finding.ts";
-import { gatewayFindings } from "./gateway-view.ts";
+import { gatewayFindings, gatewayUserFindings } from "./gateway-view.ts";
 import type { NodeView } from "./node-view.ts";
 import { differentPasswordNeeds, differentShardOptions } from "./option-rules.ts";
 import { addressesOf } from "./phrases.ts";
@@ -88,6 +88,7 @@ export class ShardsPoller {
       ...differentArchives(seen.nodes),
       ...differentPasswordNeeds(seen.nodes),
       ...gatewayFindings(seen.nodes),
+      ...gatewayUserFindings(seen.nodes),
     ];
     const view = { ...seen, findings: worstFirst(findings) };
     return { cluster: view, shards: [{ ...view, id: "", slots: formatSlots(allSlots) }], moves: [] };
@@ -126,6 +127,7 @@ export class ShardsPoller {
       ...differentPasswordNeeds(nodes),
       ...differentShardOptions(nodes),
       ...gatewayFindings(nodes),
+      ...gatewayUserFindings(nodes),
       ...unpinnedPrefixes(nodes, shards.filter(({ slots }) => slots !== "").length),
       ...idle.filter((shard) => shard.nodes.length > 0).map((shard) => shardWithoutSlots(shard.nodes)),
       ...shards.flatMap((shard) => findingsOf(shard, withRejoinAdvice(shard.findings, shard.nodes, nodes))),

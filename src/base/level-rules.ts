@@ -232,6 +232,8 @@ export const ruleLevels = {
   controlsFlow: 18,
   /** A gateway's ticket is valid only as long as the password for which it was issued. */
   bindsTickets: 18,
+  /** A RAFT.COMMIT of a gateway names the gathered keys that its user may not write, and fails if it would change one. */
+  guardsGatheredKeys: 18,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

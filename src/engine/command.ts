@@ -425,6 +425,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   carriedCalls: undefined,
   footprint: undefined,
   permitsGateway: undefined,
+  restrictedForGateway: undefined,
   decidesTransaction: undefined,
   split: undefined,
   conditional: undefined,

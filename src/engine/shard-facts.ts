@@ -51,6 +51,8 @@ export interface ShardFacts {
    * this fact, no gateway may. It is not called for a user who may do everything, and may throw if the arguments are malformed.
    */
   permitsGateway?(args: readonly string[], rights: GatewayRights): boolean;
+  /** The arguments with which a call runs that `permitsGateway`, if some of the user's limits can be enforced only then. */
+  restrictedForGateway?(args: readonly string[], rights: GatewayRights): readonly string[];
   /** A gateway may send the call again after it was executed, so a refusal must not say that it had no effect. */
   readonly decidesTransaction?: true;
 
@@ -112,6 +114,8 @@ export interface GatewayRights {
   readonly hasUser: boolean;
   /** Whether the user may run a command that lists the names of keys. */
   readonly mayListNames: boolean;
+  /** The name of the user; "" for none. */
+  readonly userName: string;
   /** Whether one of the user's key patterns matches the key, whatever the commands. */
   mayName(key: string): boolean;
   /** Whether one selector lets the user read the key, and has a command that reads keys. */

@@ -44,6 +44,8 @@ export const crossShardErrors = {
   cursorOutdated: "ERR a prefix was pinned or unpinned during the scan: start it again with the cursor 0",
   gatewayMayNotSend: (command: string): string =>
     `NOPERM The user has no permissions for the keys or commands in '${command}', or a gateway may not send it`,
+  gatewayMayNotChange:
+    "NOPERM The command would change a key that the user may only read, whose value has passed through a gateway",
   gatewayClockAhead: "NOPERM The gateway's clock is more than a minute ahead of the shard's clock",
   /** Transient, because an earlier copy of the request may have committed the transaction. */
   gatewayMayNotDecide:

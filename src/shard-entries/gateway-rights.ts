@@ -35,7 +35,7 @@ export function refusalOfGatewayCall(
 ): string | null {
   if (command.scope !== "data" || command.permitsGateway === undefined)
     return crossShardErrors.gatewayMayNotSend(fullName);
-  const clockMsMax = Math.max(Math.ceil(context.keyspace.clockMs), context.wallMs + clockLeadMsMax);
+  const clockMsMax = clockMsMaxOf(context);
   const isAhead = command.carriesClock === true && (parseSafeInteger(args[1] ?? "") ?? Infinity) > clockMsMax;
   const isPermitted =
     !isAhead &&
@@ -43,6 +43,21 @@ export function refusalOfGatewayCall(
   if (isPermitted) return null;
   if (command.decidesTransaction === true) return crossShardErrors.gatewayMayNotDecide;
   return isAhead ? crossShardErrors.gatewayClockAhead : crossShardErrors.gatewayMayNotSend(fullName);
+}
+
+/** The arguments with which an admitted request runs. */
+export function argsOfGatewayCall(
+  context: GatewayCallContext,
+  user: User | null,
+  { command }: FoundCommand,
+  args: readonly string[],
+): readonly string[] {
+  if (command.scope !== "data" || user?.isUnrestricted === true) return args;
+  return command.restrictedForGateway?.(args, new Rights(context, user, clockMsMaxOf(context))) ?? args;
+}
+
+function clockMsMaxOf({ keyspace, wallMs }: GatewayCallContext): number {
+  return Math.max(Math.ceil(keyspace.clockMs), wallMs + clockLeadMsMax);
 }
 
 /** A rule that cannot decode the arguments permits nothing. */
@@ -69,6 +84,10 @@ class Rights implements GatewayRights {
 
   get hasUser(): boolean {
     return this.#user !== null;
+  }
+
+  get userName(): string {
+    return this.#user?.name ?? "";
   }
 
   get mayListNames(): boolean {
@@ -110,10 +129,13 @@ class Rights implements GatewayRights {
   #mayUseKeysOf(command: DataCommand, args: readonly string[]): boolean {
     const accesses =
       isPlain(command) && !categoriesOf(command).includes("dangerous") ? keyAccesses(command, args) : [];
+    // XREADGROUP changes a key for which ACL asks only the permission to read.
+    const writesAll = command.flags.includes("write") && !accesses.some(({ flags }) => useOf(flags).writes);
     return (
       accesses.length > 0 &&
       accesses.every(({ flags, key }) => {
         const { reads, writes } = useOf(flags);
+        if (writesAll && !this.mayWrite(key)) return false;
         if (!reads && !writes) return this.mayRead(key) || this.mayWrite(key);
         return (!reads || this.mayRead(key)) && (!writes || this.mayWrite(key));
       })

@@ -46,10 +46,11 @@ export const gatewayCommand = localCommand({
       channel: "gateway",
       address,
       process: secret,
+      user: client.access.isNode ? user : client.user,
     } as const;
     const refusal = server.gatewayRefusal(hello);
     if (refusal !== null) return reply.error(refusal);
     reply.ok();
-    client.upgradeToPeer({ ...hello, user: client.access.isNode ? user : client.user });
+    client.upgradeToPeer(hello);
   },
 });

@@ -79,6 +79,13 @@ export class TextReader {
     return 0;
   }
 
+  /** Reads the next text only if it is `word`. */
+  skips(word: string): boolean {
+    const isNext = this.#texts[this.#at] === word;
+    if (isNext) this.#at++;
+    return isNext;
+  }
+
   flag(): boolean {
     return this.number(1) === 1;
   }

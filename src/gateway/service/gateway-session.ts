@@ -30,7 +30,7 @@ import { errors } from "../../resp/errors.ts";
 import { gatewayErrors } from "../../resp/gateway-errors.ts";
 import { plainAddress } from "../../server/client/admission.ts";
 import type { Server } from "../../server/server.ts";
-import { refusalOfGatewayCall } from "../../shard-entries/gateway-rights.ts";
+import { argsOfGatewayCall, refusalOfGatewayCall } from "../../shard-entries/gateway-rights.ts";
 import { isRefusedOnGateway } from "../commands.ts";
 import { encodedTexts, type MemberView, positionId, viewId } from "../protocol.ts";
 import { optionOfOneNodeIn, withoutSecrets } from "./configuration-calls.ts";
@@ -143,15 +143,20 @@ export class GatewaySession implements TargetSession {
   }
 
   /** As in `TargetSession`. The stand-in checks a client's command against its user's permissions. */
-  refusalOf({ args, user: name }: ProxyRequest, found: FoundCommand): string | null {
+  admit(item: ProxyRequest, found: FoundCommand): ProxyRequest | string {
+    const name = item.user;
     const user = name === "" ? null : this.users.user(name);
-    if (user !== null && !found.isForNodes) return null;
+    if (user !== null && !found.isForNodes) return item;
     if (user === null && name !== "" && !found.isForNodes) return errors.noAuth;
-    // A gateway without a user has nothing to add to the log.
-    if (user === null && found.isWrite && !this.users.hasRecentUser) return errors.noAuth;
     const { clock, commands, member } = this.#environment;
     const context = { commands, keyspace: member.replica.stateMachine.keyspace, wallMs: clock.wallMs() };
-    return refusalOfGatewayCall(context, user, found, stringsOf(args));
+    const args = stringsOf(item.args);
+    const refusal = refusalOfGatewayCall(context, user, found, args);
+    if (refusal !== null) return refusal;
+    // A gateway without a user has nothing to add to the log.
+    if (found.isWrite && !this.users.hasRecentUser) return errors.noAuth;
+    const admitted = argsOfGatewayCall(context, user, found, args);
+    return admitted === args ? item : { ...item, args: admitted };
   }
 
   breakLink(reason: string): void {

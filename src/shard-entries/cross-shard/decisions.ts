@@ -7,12 +7,13 @@ import type { DataContext } from "../../engine/context.ts";
 import type { ShardFacts } from "../../engine/shard-facts.ts";
 import type { TextReader } from "../../engine/slots/text-lists.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { finalSuccessorOf } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { type Decision, isReservation, type PreparedPart } from "../../shard-state/transactions.ts";
-import { permitsCommit, permitsFinish } from "./gateway-rules.ts";
+import { permitsCommit, permitsFinish, restrictedCommit } from "./gateway-rules.ts";
 import { type GatheredResult, GatheredRound, runGathered } from "./gathered-runs.ts";
 import {
   type Commit,
@@ -40,7 +41,7 @@ function entry(
   name: string,
   summary: string,
   apply: (context: DataContext, shard: Shard, reader: TextReader) => Result,
-  gatewayFacts: Pick<ShardFacts, "decidesTransaction" | "permitsGateway"> = {},
+  gatewayFacts: Pick<ShardFacts, "decidesTransaction" | "permitsGateway" | "restrictedForGateway"> = {},
 ): DataCommand {
   return dataCommand({
     ...entryFacts,
@@ -78,7 +79,8 @@ const commit = entry(
     const { id, gathered } = message;
     const { transactions } = shard;
     const own = message.endings.get(shard.id);
-    if (!reader.isValid || own === undefined) return errors.syntax;
+    const isTooNew = message.readOnly != null && !context.keyspace.rules.guardsGatheredKeys;
+    if (!reader.isValid || own === undefined || isTooNew) return errors.syntax;
     const part = transactions.ended.has(id) ? undefined : transactions.prepared.get(id);
     const result =
       part?.home === shard.id
@@ -90,7 +92,7 @@ const commit = entry(
       endings: (gathered.length > 0 ? transactions.decisions.get(id) : undefined) ?? new Map(),
     };
   },
-  { decidesTransaction: true, permitsGateway: permitsCommit },
+  { decidesTransaction: true, permitsGateway: permitsCommit, restrictedForGateway: restrictedCommit },
 );
 
 /** Runs the home's part, and commits the transaction unless that fails. */
@@ -121,6 +123,9 @@ function decide(
 function runAtHome(context: DataContext, part: StoredPart, message: Commit): GatheredResult {
   const ending = message.endings.get(part.home)!;
   if (message.isGathered === true) return new GatheredRound(context, part, message).run(ending.atMs);
+  // Only a round can be rolled back.
+  if (message.readOnly != null)
+    return { replies: [], changes: new Map(), failure: crossShardErrors.gatewayMayNotChange };
   if (message.gathered.length > 0) return runGathered(context, part, ending.atMs, message);
   return { ...runPart(context, part, ending, false), changes: new Map() };
 }

@@ -19,7 +19,9 @@ import {
   readOpening,
   readPrepare,
   readUsedKeys,
+  withReadOnlyKeys,
 } from "./messages.ts";
+import { userOfPart } from "./stored-parts.ts";
 
 /** For a request that begins with the keys that it waits for. */
 export function permitsUsedKeys(args: readonly string[], rights: GatewayRights): boolean {
@@ -44,7 +46,7 @@ export function permitsPrepare(args: readonly string[], rights: GatewayRights): 
     reader.isValid &&
     reader.isAtEnd &&
     rights.hasUser &&
-    trialAtMs <= rights.clockMsMax &&
+    Math.max(trialAtMs, prepare.stubRequest?.asOfMs ?? 0) <= rights.clockMsMax &&
     [...calls, ...probes].every((call) => rights.mayCarry(call.args)) &&
     (sentBytesMax === 0 || sent.every(({ key }) => rights.mayRead(key))) &&
     ((listings ?? []).length === 0 || rights.mayListNames) &&
@@ -73,30 +75,46 @@ export function permitsCommit(args: readonly string[], rights: GatewayRights): b
   const commit = readCommit(reader);
   return (
     reader.isValid &&
-    rights.hasUser &&
+    commit.readOnly === null &&
+    mayDecide(commit.id, rights) &&
     commit.endings.values().every((ending) => permitsEnding(ending, rights)) &&
     permitsGathered(commit, rights)
   );
 }
 
 /**
- * The home restores only what it had under the names in `Gathered.keys`, so no other key may be stored. It sends a key back if that has
- * changed, and a read changes a key that has expired, so a key that the user may not write must not have expired.
+ * The values of gathered keys are what the gateway says, and the home sends a key back to its shard if that has changed. So it is told which
+ * keys must not change: reading a stream as a group changes it, and so does a write to a linked time series.
+ */
+export function restrictedCommit(args: readonly string[], rights: GatewayRights): readonly string[] {
+  if (!rights.keyspace.rules.guardsGatheredKeys) return args;
+  const { gathered } = readCommit(new TextReader(args, 2));
+  const readOnly = gathered.flatMap(({ keys }) => keys).filter(({ key }) => !rights.mayWrite(key));
+  return readOnly.length === 0 ? args : withReadOnlyKeys(args, readOnly);
+}
+
+/**
+ * For one shard after the other, the home sets aside what it has under the names in `Gathered.keys`, and then stores that shard's values. It
+ * restores only what it has set aside, so each name may occur once, and each value must come with its name. A read changes a key that has
+ * expired, so a key that the user may not write must not have expired.
  */
 function permitsGathered({ endings, gathered, stubs }: Commit, rights: GatewayRights): boolean {
   const keys = gathered.flatMap((each) => each.keys);
-  const ids = new Set(keys.map(idOfKey));
+  const allIds = new Set(keys.map(idOfKey));
   const atMs = endings.values().reduce((latestMs, ending) => Math.max(latestMs, ending.atMs), 0);
-  const mayStore = (stored: KeyExpiry): boolean =>
+  const mayStore = (ids: ReadonlySet<string>, stored: KeyExpiry): boolean =>
     ids.has(idOfKey(stored)) &&
     (stored.expireAtMs === 0 || stored.expireAtMs > atMs || rights.mayWrite(stored.key));
   return (
+    allIds.size === keys.length &&
     keys.every(({ key }) => mayGather(key, rights)) &&
-    (stubs ?? []).every(mayStore) &&
-    gathered.every(
-      ({ existing, pieces }) =>
-        existing.every((key) => ids.has(idOfKey(key))) && everyKeyIn(pieces, mayStore),
-    )
+    (stubs ?? []).every((stub) => mayStore(allIds, stub)) &&
+    gathered.every(({ existing, keys: own, pieces }) => {
+      const ids = new Set(own.map(idOfKey));
+      return (
+        existing.every((key) => ids.has(idOfKey(key))) && everyKeyIn(pieces, (key) => mayStore(ids, key))
+      );
+    })
   );
 }
 
@@ -104,7 +122,15 @@ function permitsGathered({ endings, gathered, stubs }: Commit, rights: GatewayRi
 export function permitsFinish(args: readonly string[], rights: GatewayRights): boolean {
   const reader = new TextReader(args, 3);
   const ending = reader.flag() ? readLastEnding(reader) : null;
-  return reader.isValid && (ending === null || (rights.hasUser && permitsEnding(ending, rights)));
+  return (
+    reader.isValid && (ending === null || (mayDecide(args[2]!, rights) && permitsEnding(ending, rights)))
+  );
+}
+
+/** The calls of an ending run as the user of the part, which counts for scripts. */
+function mayDecide(id: string, { hasUser, keyspace, userName }: GatewayRights): boolean {
+  const part = keyspace.shard?.transactions.prepared.get(id);
+  return hasUser && (part === undefined || userOfPart(part) === userName);
 }
 
 function permitsEnding(ending: Ending, rights: GatewayRights): boolean {

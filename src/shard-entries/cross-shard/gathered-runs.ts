@@ -59,18 +59,24 @@ export class GatheredRound {
   readonly #gathering: Gathering;
   /** Null for a round without stubs. */
   readonly #stubs: readonly Stub[] | null;
+  readonly #readOnly: readonly NamedKey[];
   readonly #flushes: InnerCall[] = [];
   #view: AllShardsView | undefined;
   /** Set by `run`. */
   #finder!: Finder;
 
-  constructor(context: DataContext, part: StoredPart, { allKeys, gathered, isFull, stubs }: Commit) {
+  constructor(
+    context: DataContext,
+    part: StoredPart,
+    { allKeys, gathered, isFull, readOnly, stubs }: Commit,
+  ) {
     this.#context = context;
     this.#part = isFull === true ? { ...part, caller: { ...part.caller, noMemory: true } } : part;
     this.#calls = foundCalls(context.commands, part.calls);
     this.#allKeys = allKeys ?? null;
     this.#gathering = new Gathering(context.keyspace, gathered, part, this.#calls);
     this.#stubs = stubs ?? null;
+    this.#readOnly = readOnly ?? [];
   }
 
   run(atMs: number): GatheredResult {
@@ -99,7 +105,7 @@ export class GatheredRound {
         (obstacle) => (failure = this.#failureAfter(obstacle)) === null,
       );
       finder?.end();
-      const changes = failure === null ? gathering.changes(this.#flushes) : noChanges;
+      const changes = failure === null ? gathering.changes(this.#flushes, this.#readOnly) : noChanges;
       gathering.end(effects, (db) => failure === null && this.#view?.isFlushed(db) === true);
       if (failure === null || typeof failure === "string") this.#recordPrefix();
       return { replies, changes, failure };
@@ -133,7 +139,20 @@ export class GatheredRound {
   /** An error that follows a guess may be due to that. */
   #failureAfter(obstacle: Obstacle | null): PartResult["failure"] {
     const refusal = typeof obstacle === "string" ? obstacle : null;
-    return this.#finder.needs ?? refusal ?? (this.#gathering.isTooLarge ? this.#tooLargeError() : null);
+    const failure = this.#finder.needs ?? refusal;
+    if (failure !== null) return failure;
+    if (this.#changesReadOnlyKey) return crossShardErrors.gatewayMayNotChange;
+    return this.#gathering.isTooLarge ? this.#tooLargeError() : null;
+  }
+
+  /** A flush needs no permission for keys, and each shard repeats it. */
+  get #changesReadOnlyKey(): boolean {
+    const { keyspace } = this.#context;
+    return this.#readOnly.some((named) => {
+      const db = keyspace.db(named.dbIndex);
+      const isFlushed = this.#view?.isFlushed(db) === true && db.peek(named.key) === undefined;
+      return !isFlushed && this.#gathering.hasOtherVersion(named);
+    });
   }
 
   #tooLargeError(): string {

@@ -160,11 +160,16 @@ export class Gathering {
     return sizeOfKeys(this.#keyspace, changed) > travelBytesMax;
   }
 
-  /** The changes by shard, after the transaction has run these `flushes`. */
-  changes(flushes: Ending["flushes"] = []): ReadonlyMap<ShardId, Changes> {
+  /** The changes by shard, after the transaction has run these `flushes`. Nothing is sent back for the `readOnly` keys. */
+  changes(
+    flushes: Ending["flushes"] = [],
+    readOnly: readonly NamedKey[] = [],
+  ): ReadonlyMap<ShardId, Changes> {
     const keyspace = this.#keyspace;
+    const kept = new Set(readOnly.map(idOfKey));
     return new Map(
-      this.#gathered.map(({ shardId, keys }) => {
+      this.#gathered.map(({ shardId, keys: all }) => {
+        const keys = kept.size === 0 ? all : all.filter((key) => !kept.has(idOfKey(key)));
         const changed = keys.filter((key) => this.#hasChanged(key));
         const removed = changed.filter((key) => this.#versionOf(key) === 0);
         const events = keyspace.feeds.foreignEventsOf(keys);
@@ -179,6 +184,11 @@ export class Gathering {
         return [shardId, { events, expiries, flushes, pieces: piecesOf(keyspace, whole), removed }];
       }),
     );
+  }
+
+  /** Whether a gathered key is not as `begin` has put it here. */
+  hasOtherVersion(named: NamedKey): boolean {
+    return this.#versionOf(named) !== this.#versions.get(idOfKey(named));
   }
 
   /** `isFlushed` tells the databases whose displaced keys are not put back. */
@@ -249,9 +259,8 @@ export class Gathering {
 
   /** A key that was created and removed again counts as removed, so that its shard fails the transactions that watch it. */
   #hasChanged(named: NamedKey): boolean {
-    const version = this.#versionOf(named);
-    if (version !== this.#versions.get(idOfKey(named))) return true;
-    if (version !== 0 || !this.#keyspace.rules.recordsRemovedKeys) return false;
+    if (this.hasOtherVersion(named)) return true;
+    if (this.#versionOf(named) !== 0 || !this.#keyspace.rules.recordsRemovedKeys) return false;
     return mayHaveChanged(this.#keyspace, named.dbIndex, named.key, {
       revision: this.#revision,
       exists: false,

@@ -191,6 +191,8 @@ export interface Commit {
   readonly isFull?: boolean;
   /** Those of all other shards, for a round with stubs. */
   readonly stubs?: readonly Stub[] | null;
+  /** Gathered keys that must not change. The home's leader adds them to a gateway's request, from feature level 18 on. */
+  readonly readOnly?: readonly NamedKey[] | null;
 }
 
 /** The reply to RENEW, COMMIT, RESOLVE and FINISH. */
@@ -356,10 +358,19 @@ export function commitArgs(clockMs: number, commit: Commit): readonly string[] {
   return (commit.stubs == null ? writer : writeStubs(writer, commit.stubs)).texts;
 }
 
+/** It follows the id, where older builds expect a number. */
+const readOnlyWord = "read-only";
+
+/** Adds `Commit.readOnly` to a RAFT.COMMIT. */
+export function withReadOnlyKeys(args: readonly string[], keys: readonly NamedKey[]): readonly string[] {
+  return args.slice(0, 3).concat(new TextWriter().text(readOnlyWord).keys(keys).texts, args.slice(3));
+}
+
 /** Reads a RAFT.COMMIT after its clock. */
 export function readCommit(reader: TextReader): Commit {
   return {
     id: reader.text(),
+    readOnly: reader.skips(readOnlyWord) ? reader.keys() : null,
     endings: new Map(reader.list(() => [reader.text(), readEnding(reader)] as const)),
     gathered: reader.list(() => ({
       shardId: reader.text(),

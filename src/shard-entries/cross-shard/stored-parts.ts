@@ -39,6 +39,11 @@ export function storedPartOf(id: string, part: PreparedPart, level: number): Sto
   return { ...part, id, caller, ...readPartCalls(reader) };
 }
 
+/** The user for whom the part was prepared. */
+export function userOfPart({ texts }: PreparedPart): string {
+  return texts[0]!;
+}
+
 /** The scope in which the shard's own keys decide. `salt` tells the random numbers of one shard from those of another. */
 export function scopeOf({ commands }: DataContext, part: StoredPart, atMs: number, salt: string): PartScope {
   const round = roundOf(part.id);

@@ -261,7 +261,7 @@ export class ServerProcess {
   /** A hosted node has no configuration file, and gets `join` from its host. */
   #reloadOptions(): void {
     const { config, configFile, loadAgain } = this.#options;
-    startFiles.forgetRegularFiles();
+    startFiles.readAgain();
     reloadSecrets(config, startFiles, this.logger);
     if (configFile !== null) reloadJoin(config, loadAgain, this.logger);
   }

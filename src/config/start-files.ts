@@ -45,17 +45,21 @@ class StartFiles implements ConfigurationFiles {
     return file.text;
   }
 
-  /** From now on `read` gives the current contents of regular files. */
-  forgetRegularFiles(): void {
-    this.#files = this.#files.filter(({ inode }) => inode === null);
+  /** From now on `read` gives the current contents of regular files, or the error. */
+  readAgain(): void {
+    this.#files = this.#currentFiles();
   }
 
   /** Regular files are read again, so that a restarted node gets their current contents. If that fails, the child tries too, and reports it. */
   forChild(): ChildInput {
-    const files = this.#files.flatMap((file) =>
+    const files = this.#currentFiles();
+    return { stdin: Buffer.from(JSON.stringify(files)), env: { ...process.env, [passedVariable]: "1" } };
+  }
+
+  #currentFiles(): ReadFile[] {
+    return this.#files.flatMap((file) =>
       file.inode === null ? file : (orNull(() => readFile(file.path, file.bytesMax), Error) ?? []),
     );
-    return { stdin: Buffer.from(JSON.stringify(files)), env: { ...process.env, [passedVariable]: "1" } };
   }
 }
 

@@ -85,7 +85,7 @@ export function serveSeveral(options: SeveralOptions): void {
     } catch (error) {
       logger.warning(`Could not reopen the log file: ${messageOf(error)}`);
     }
-    startFiles.forgetRegularFiles();
+    startFiles.readAgain();
     if (reloadJoin(config, options.loadAgain, logger)) host.setJoin((at) => joinOf(config, at));
     host.signal("SIGHUP");
   });

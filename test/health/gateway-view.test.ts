@@ -2,7 +2,12 @@
 
 import { expect, test } from "bun:test";
 import { gatewayTable, nodeStatuses } from "../../src/cli/status.ts";
-import { gatewayFindings, gatewayLines, gatewayViews } from "../../src/health/gateway-view.ts";
+import {
+  gatewayFindings,
+  gatewayLines,
+  gatewayUserFindings,
+  gatewayViews,
+} from "../../src/health/gateway-view.ts";
 import type { NodeView } from "../../src/health/node-view.ts";
 import { textOf } from "../../src/web/console/page/dom.ts";
 import { gatewaysView } from "../../src/web/console/page/lists.ts";
@@ -53,6 +58,18 @@ test("there is no warning while a link may still be opening, or for a leader tha
   expect(await warningsOf({ gateways: [], info: { uptime_in_seconds: 1 } }, follower, follower)).toEqual([]);
   expect(await warningsOf(linked(link("a", { via: 2 }), link("a")), follower, follower)).toEqual([]);
   expect(await warningsOf(well, follower, follower)).toEqual([]);
+});
+
+test("a gateway that logs in as default gets a hint if the cluster has passwords", async () => {
+  const hintsOf = async (required, ...gateways) =>
+    gatewayUserFindings(await nodesOf({ gateways, info: { password_required: required } })).map(
+      ({ severity, text }) => `${severity}: ${text}`,
+    );
+  const asDefault = link("b").replace("user=gateway", "user=default");
+  expect(await hintsOf("yes", link("a"), asDefault)).toEqual([
+    expect.stringContaining("hint: The gateway 10.0.0.7:6379 (b) logs in as the user default"),
+  ]);
+  expect([await hintsOf("yes", link("a")), await hintsOf("no", asDefault)]).toEqual([[], []]);
 });
 
 test("a gateway needs a link to the leader of every shard", async () => {

@@ -185,6 +185,7 @@ describe("refusalOfGatewayCall() for a restricted user", () => {
     "the check of a feed": prepare({ probes: calls("raft.feedcheck drop app:feed") }),
     "a sent value": prepare({ sent: keys("secret") }),
     "a guessed value": prepare({ stubRequest: stubRequest("inbox:a") }),
+    "a report as of a later time": prepare({ stubRequest: { ...stubRequest(), asOfMs: nowMs + 60_001 } }),
     "a stub of another key": prepare({ keys: keys("secret"), stubRequest: stubRequest() }),
     "a stub that may be sent with its value": prepare({
       keys: keys("inbox:hash"),
@@ -206,6 +207,7 @@ describe("refusalOfGatewayCall() for a restricted user", () => {
     "a value that is not gathered": gathering(["app:a"], { pieces: pieces("secret") }),
     "an existing key that is not gathered": gathering(["app:a"], { existing: keys("secret") }),
     "a stub that is not gathered": gathering(["app:a"], { stubs: stubs("secret", 0) }),
+    "a key that is gathered twice": gathering(["shared:a", "shared:a"], {}),
     "an expired stub of a read-only key": gathering(["shared:a"], { stubs: stubs("shared:a", 1) }),
     "an expired field of a read-only key": gathering(["shared:hash"], {
       atMs: nowMs + 2000,

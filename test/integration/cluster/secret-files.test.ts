@@ -49,3 +49,40 @@ scenario(
     expect(readFileSync(logFile, "latin1")).not.toContain("hunter");
   },
 );
+
+scenario(
+  "the nodes of a host get a new secret and new addresses to join on SIGHUP, and keep them",
+  async (place) => {
+    const port = freePortRow(6);
+    const write = (secret: string, joined: number): void => {
+      writeFileSync(join(place.folder, "nodes"), secret);
+      writeFileSync(
+        join(place.folder, "vlot.conf"),
+        `cluster-password-file nodes\njoin 127.0.0.1:${joined}\n`,
+      );
+    };
+    write("old", port + 2);
+    const flags = ["--bind", "127.0.0.1", "--port", String(port), "--dir", "data", "--processes", "2"];
+    const host = Bun.spawn([vlotExecutable(), "vlot.conf", ...flags, "--shutdown-drain-timeout", "0"], {
+      cwd: place.folder,
+      stdout: "ignore",
+    });
+    place.atEnd(async () => {
+      host.kill("SIGTERM");
+      await host.exited;
+    });
+    /** Checks the options of a node, and gives its process id. */
+    const checkedPid = async (at: number, secret: string, joined: number): Promise<number> => {
+      const client = await place.connect(port + at);
+      const shown = await client.ask("CONFIG", "GET", "cluster-password", "join");
+      expect(shown).toEqual(["cluster-password", secret, "join", `127.0.0.1:${joined + at}`]);
+      return Number(/process_id:(\d+)/.exec(String(await client.ask("INFO", "server")))?.[1]);
+    };
+    for (const at of [0, 1]) await until("the start", () => checkedPid(at, "old", port + 2));
+    write("new", port + 4);
+    host.kill("SIGHUP");
+    const second = await until("the reload", () => checkedPid(1, "new", port + 4));
+    process.kill(second, "SIGKILL");
+    await until("the restart", async () => (await checkedPid(1, "new", port + 4)) !== second);
+  },
+);

@@ -1,10 +1,12 @@
 // A gateway of a cluster with passwords and TLS: whom it serves, and what its own credential is good for.
 
 import { expect } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { TestAuthority } from "../../support/certificates.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { startGateway } from "../../support/gateway-process.ts";
+import { isReady, startGateway } from "../../support/gateway-process.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { until } from "../../support/until.ts";
@@ -117,4 +119,57 @@ scenario("a restricted user's commands on several shards pass the leaders' check
   expect(await client.ask("FT.CREATE", "index", "PREFIX", "1", "app:", "SCHEMA", "name", "TEXT")).toBe("OK");
   await client.ask("HSET", two, "name", "found");
   expect(await client.ask("FT.SEARCH", "index", "found", "NOCONTENT")).toEqual([1, two]);
+});
+
+scenario(
+  "a gateway links to a node that is full of clients, and links again when TLS is required",
+  async (place) => {
+    const authority = new TestAuthority(place);
+    const cluster = await Cluster.form(place, 1, {
+      flags: [...authority.flags(), "--tls-cluster", "optional"],
+    });
+    const [node] = cluster.nodes;
+    const admin = await place.connect(node.port);
+    expect(await admin.ask("CONFIG", "SET", "maxclients", "1")).toBe("OK");
+    const gateway = await startGateway(place, cluster.nodes, authority.flags("gateway"));
+    const client = await gateway.connect();
+    expect(await client.ask("SET", "key", "1")).toBe("OK");
+    expect(await admin.ask("CONFIG", "SET", "tls-cluster", "yes")).toBe("OK");
+    await until("the plain link is closed", async () => !(await isReady(gateway)));
+    expect(await client.ask("CONFIG", "SET", "tls-cluster", "yes")).toBe("OK");
+    expect(await client.ask("GET", "key")).toBe("1");
+  },
+);
+
+scenario("a node and a gateway read their password files again on SIGHUP", async (place) => {
+  const [ofClients, ofGateway] = ["clients", "gateway"].map((name) => join(place.folder, name));
+  writeFileSync(ofClients, "old");
+  writeFileSync(ofGateway, gatewayLogin.password);
+  const cluster = await Cluster.form(place, 1);
+  const [node] = cluster.nodes;
+  await addUsers(node);
+  // A password in the file counts even then, as it does at a start.
+  expect(await node.ask("ACL", "SETUSER", "default", "nopass")).toBe("OK");
+  await node.stop();
+  node.launch(["--requirepass-file", ofClients]);
+  const gateway = await startGateway(place, cluster.nodes, [
+    "--gateway-user",
+    "gw",
+    "--gateway-password-file",
+    ofGateway,
+  ]);
+
+  writeFileSync(ofClients, "new");
+  writeFileSync(ofGateway, "rotated");
+  for (const pid of [node.pid, gateway.child.pid]) process.kill(pid, "SIGHUP");
+  await until("both have reloaded", () => [node.log, gateway.log()].every((log) => log.includes("Reloaded")));
+  const admin = await place.connect(node.port);
+  expect(await admin.askAll([["PING"], ["AUTH", "old"], ["AUTH", "new"]])).toEqual([
+    expect.stringMatching(/^-NOAUTH/),
+    expect.stringMatching(/^-WRONGPASS/),
+    "OK",
+  ]);
+  for (const rules of [["off", "resetpass", ">rotated"], ["on"]])
+    expect(await admin.ask("ACL", "SETUSER", "gw", ...rules)).toBe("OK");
+  expect(await (await gateway.connect(appLogin)).ask("SET", "app:key", "1")).toBe("OK");
 });

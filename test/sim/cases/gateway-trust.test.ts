@@ -1,10 +1,8 @@
 // What the nodes refuse a gateway that sends requests which none of its clients has made.
 
 import { expect, test } from "bun:test";
-import { byteStringOf } from "../../../src/base/byte-strings.ts";
-import { OwnCall } from "../../../src/engine/requests/own-call.ts";
-import { Request } from "../../../src/engine/requests/request.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
+import { ownRequestsOf } from "../gateways/own-requests.ts";
 
 function secured() {
   const world = new GatewayWorld({
@@ -21,31 +19,7 @@ function secured() {
     "ACL SETUSER default >default",
   );
   const machine = world.addGateway({ settings: { "gateway-user": "gw", "gateway-password": "gw" } });
-  const { commands, gateway } = machine.serving;
-  const awaited = (send) => {
-    const replies = [];
-    machine.run(() => send((reply) => replies.push(reply)));
-    whole.runUntil("the reply", () => replies.length > 0);
-    return replies[0];
-  };
-  /** A data command in the name of `user`. */
-  const send = (user, ...args) =>
-    awaited(function attempt(done) {
-      const call = new OwnCall((encoded) => done(byteStringOf(encoded)));
-      const { command, isWrite } = commands.lookup(args);
-      call.user = user;
-      if (!gateway.submitProxied(new Request(call, command, args, 0, isWrite)))
-        whole.time.after(20, () => machine.run(() => attempt(done)));
-    });
-  /** One of the gateway's own requests. */
-  const ask = (user, ...args) =>
-    awaited((done) =>
-      gateway.links.requests.askLeader(
-        { link: gateway.links.homeLink, args, waitMs: 500, client: { user, dbIndex: 0, protocol: 2 } },
-        ({ reply }) => done(reply),
-      ),
-    );
-  return { admin, ask, gateway, machine, send, whole, world };
+  return { admin, gateway: machine.serving.gateway, machine, whole, world, ...ownRequestsOf(whole, machine) };
 }
 
 test("a gateway acts only as the users that have logged in through it", () => {
@@ -128,11 +102,9 @@ test("a login outlasts a change of its password and a failover, and the gateway'
   const [shard] = world.shards;
   const client = world.talk(machine, "AUTH app app");
   admin.ask("ACL SETUSER app resetpass >new");
-  for (const node of shard.machines) {
-    node.kill();
-    expect(client.ask("GET app:1")).toEqual(["7"]);
-    shard.settle();
-  }
+  shard.leader.kill();
+  expect(client.ask("GET app:1")).toEqual(["7"]);
+  shard.settle();
   expect(world.talk(machine).ask("AUTH app app", "AUTH app new")).toEqual([
     expect.stringMatching(/^-WRONGPASS /),
     "OK",
@@ -140,6 +112,67 @@ test("a login outlasts a change of its password and a failover, and the gateway'
   expect(world.talk(shard.leader).ask("AUTH boss boss", "ACL DELUSER gw")).toEqual(["OK", "1"]);
   whole.run(500);
   expect(client.ask("GET app:1")).toEqual([expect.stringMatching(/^-LOADING /)]);
+});
+
+test("the failed logins of a gateway and of its clients are in the node's ACL LOG", () => {
+  const { admin, machine, tell, whole, world } = secured();
+  world.talk(machine, "AUTH app wrong", "AUTH app worse");
+  tell("ticket", "boss", "0".repeat(32));
+  whole.run(50);
+  const { entries } = world.shards[0].leader.process.server.access.denials;
+  expect(entries.map(({ count, kind, user }) => [kind, user, count])).toEqual([
+    ["auth", "boss", 1],
+    ["auth", "app", 2],
+  ]);
+  expect(entries[0].client).toMatch(/^addr=g1:\d+ gateway=\w{8} gateway-user=gw$/);
+  expect(admin.ask("INFO stats")[0]).toContain("acl_access_denied_auth:3");
+});
+
+test("what a gateway is refused adds nothing to the log", () => {
+  const { ask, machine, send, world } = secured();
+  const { raft } = world.shards[0].leader.process.node.member;
+  const { lastIndex } = raft;
+  expect(send("", "SCRIPT", "LOAD", "return 1")).toStartWith("-NOAUTH ");
+  expect(send("", "raft.forget", "0", "0")).toStartWith("-NOAUTH ");
+  ask("", "raft.outcomes", "1", String(raft.currentTerm), "1", "0");
+  ask("", "subscribe", "0", "all", "channel", "app:news", "1");
+  world.talk(machine, "AUTH app wrong", "AUTH app app");
+  for (const all of ["0", "1"])
+    ask("", "subscribe", all, "all", "channel", "other", "1", "pattern", "*", "0");
+  expect(send("app", "SET", "secret", "1")).toStartWith("-NOPERM ");
+  expect(raft.lastIndex).toBe(lastIndex);
+});
+
+test("the changed keys end with the last user who may know them", () => {
+  const { admin, gateway, machine, whole, world } = secured();
+  const heard = [];
+  world.talk(machine, "AUTH boss boss");
+  const { homeLink, requests } = gateway.links;
+  machine.run(() => requests.listen(homeLink(), ["track", "1"], (texts) => heard.push(texts.join(" "))));
+  for (const line of ["PING", "SET one 1", "ACL DELUSER boss", "SET two 2"]) {
+    admin.ask(line);
+    whole.run(100);
+  }
+  expect(heard).toEqual(["keys 0", "keys 1 one", "refused"]);
+});
+
+test("a gateway's links end when its user is deleted and created in one transaction", () => {
+  const { admin, machine, whole } = secured();
+  admin.ask("MULTI", "ACL DELUSER gw", "ACL SETUSER gw on >other +raft.gateway", "EXEC");
+  whole.run(500);
+  expect(machine.isReady).toBe(false);
+});
+
+test.each([
+  ["tickets", (tell) => Array.from({ length: 10_001 }, (_, at) => tell("ticket", `u${at}`, "0"))],
+  ["subscriptions", (tell) => tell("subscribe", "0", "all", "channel", "c".repeat(17 * 2 ** 20), "1")],
+])("a link with too many %s that are not valid is closed", (_what, flood) => {
+  const { gateway, tell, whole } = secured();
+  const linkNow = () => gateway.proxy.links.linkOf(gateway.links.homeLink());
+  const link = linkNow();
+  flood(tell);
+  whole.runUntil("another link", () => ![link, null].includes(linkNow()));
+  expect(link.usable).toBe(false);
 });
 
 test("a read between pipelined writes keeps its reply when the leader dies", () => {

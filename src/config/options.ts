@@ -49,7 +49,7 @@ function fileRowOf(secret: NamedRow, name: FileRow["name"]): FileRow {
     default: "",
     ...(secret.raft === undefined ? {} : { raft: secret.raft }),
     aliases: (secret.aliases ?? []).map((alias) => `${alias}-file`),
-    help: `File whose only line is the value of ${secret.name}, such as a container secret or a systemd credential. The node does not start if the file is unreadable or empty. Empty: no file.`,
+    help: `File whose only line is the value of ${secret.name}, such as a container secret or a systemd credential. The node does not start if the file is unreadable or empty. SIGHUP reads it again. Empty: no file.`,
   };
 }
 

@@ -1,6 +1,5 @@
 // The gateways of a cluster. No node knows all of them, because a gateway is not a member: each node lists those that have a link to it.
 
-import { defaultUserName } from "../engine/permissions/user.ts";
 import type { Finding } from "./finding.ts";
 import { type InfoFields, partsOf } from "./info-fields.ts";
 import { cliAddress } from "./phrases.ts";
@@ -144,7 +143,7 @@ export function gatewayUserFindings(
   nodes: readonly (LinkedNode & { readonly needsPassword: boolean | null })[],
 ): readonly Finding[] {
   const guarded = nodes.find(({ needsPassword }) => needsPassword === true);
-  const some = gatewayViews(nodes).filter(({ user }) => user === defaultUserName);
+  const some = gatewayViews(nodes).filter(({ user }) => user === "default");
   if (guarded === undefined || some.length === 0) return [];
   const subject =
     some.length === 1 ? `The gateway ${namesOf(some)} logs` : `The gateways ${namesOf(some)} log`;

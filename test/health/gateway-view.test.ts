@@ -60,11 +60,12 @@ test("there is no warning while a link may still be opening, or for a leader tha
   expect(await warningsOf(well, follower, follower)).toEqual([]);
 });
 
+const hintsOf = async (required, ...gateways) =>
+  gatewayUserFindings(await nodesOf({ gateways, info: { password_required: required } })).map(
+    ({ severity, text }) => `${severity}: ${text}`,
+  );
+
 test("a gateway that logs in as default gets a hint if the cluster has passwords", async () => {
-  const hintsOf = async (required, ...gateways) =>
-    gatewayUserFindings(await nodesOf({ gateways, info: { password_required: required } })).map(
-      ({ severity, text }) => `${severity}: ${text}`,
-    );
   const asDefault = link("b").replace("user=gateway", "user=default");
   expect(await hintsOf("yes", link("a"), asDefault)).toEqual([
     expect.stringContaining("hint: The gateway 10.0.0.7:6379 (b) logs in as the user default"),

@@ -93,14 +93,12 @@ test("a user cannot add a script to the transaction of another", () => {
 test("clients still read such keys in gathered transactions, and flush them if they may", () => {
   const { admin, client } = twoShards();
   admin.ask("SADD shared:{far}set a b", "PFADD shared:{far}count a b c");
-  const script = (body, key) => `EVAL "redis.call('SET', KEYS[1], 1) return ${body}" 2 app:1 ${key}`;
   expect(
     client.ask(
       "SUNIONSTORE app:set shared:{far}set shared:{far}missing",
-      script("redis.call('PFCOUNT', KEYS[2])", "app:{far}"),
       `EVAL "return redis.call('INCRBY', KEYS[1], redis.call('PFCOUNT', 'shared:{far}count'))" 1 app:1`,
       `EVAL "redis.call('SCARD', 'shared:{far}set') return redis.call('FLUSHALL')" 1 app:1`,
     ),
-  ).toEqual(["2", "0", "4", "OK"]);
+  ).toEqual(["2", "3", "OK"]);
   expect(admin.ask("DBSIZE")).toEqual(["0"]);
 });

@@ -60,8 +60,8 @@ const ofDefault = [
 ];
 
 test.each([
-  ...[...revocations, ...ofDefault].map((each) => [...each, "with", nodeLogin]),
-  ...revocations.map((each) => [...each, "without", {}]),
+  ...[...revocations, ...ofDefault].map((each) => each.concat("with", nodeLogin)),
+  ...revocations.map((each) => each.concat("without", {})),
 ])("the ticket of %s proves nothing after %s, %s a cluster-password", (user, change, _with, settings) => {
   const { admin, machine, readWith, ticketOf, world } = cluster({ settings });
   const client = world.talk(machine, ...(user === "default" ? [] : [`AUTH ${user} old`]));

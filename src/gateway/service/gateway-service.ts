@@ -39,6 +39,8 @@ const tickMsMax = 250;
 const silenceFactor = 2;
 /** Of all links and relayed links, unless `maxclients` is higher. */
 const linkCountMax = 10_000;
+/** The heartbeat thread speaks on so many links of gateways. Its other places are kept for the links of nodes. */
+const heartbeatLinksMax = 192;
 /** What a gateway's own user must be allowed to run. */
 const linkArgs = [gatewayCommand.name, ...Array.from({ length: gatewayCommand.arity - 1 }, () => "")];
 
@@ -57,6 +59,7 @@ export class GatewayService {
   readonly #sessions = new Set<GatewaySession>();
   readonly #relays = new Set<RelayedLink>();
   readonly #admissions = new Map<GatewaySession | RelayedLink, Admission>();
+  readonly #withHeartbeats = new Set<GatewaySession>();
   readonly #views: MemberViews;
   readonly #tickets: Tickets;
   /** The one that the sessions have followed. */
@@ -117,9 +120,9 @@ export class GatewayService {
     return isFull ? gatewayErrors.tooManyLinks : null;
   }
 
-  /** The file descriptors that gateways use. */
+  /** The file descriptors that gateways may use: a link has a second one for the heartbeat thread, and a relayed link has two ends. */
   get socketCount(): number {
-    return this.#sessions.size + 2 * this.#relays.size;
+    return 2 * this.#admissions.size;
   }
 
   /** Takes over a connection whose RAFT.GATEWAY was answered; null when it is refused after all. */
@@ -144,17 +147,22 @@ export class GatewayService {
       this.#admissions.set(relay, { ...admitted, close: () => relay.closed() });
       return relay;
     }
+    const heartbeats = this.#withHeartbeats.size < heartbeatLinksMax ? this.#options.heartbeats : undefined;
     const session = new GatewaySession(connection, hello, {
       ...this.#options,
+      heartbeats,
       ...{ member, options, views: this.#views, tickets: this.#tickets, backlog: this.#backlog },
       closeOthers: (kept) => {
         for (const other of [...this.#sessions])
           if (other !== kept && other.hello.process === kept.hello.process)
             other.link.close("the gateway has given up this link");
       },
-      closed: (ended) => void (this.#sessions.delete(ended) && this.#admissions.delete(ended)),
+      closed: (ended) => {
+        for (const each of [this.#sessions, this.#admissions, this.#withHeartbeats]) each.delete(ended);
+      },
     });
     this.#sessions.add(session);
+    if (heartbeats !== undefined) this.#withHeartbeats.add(session);
     this.#admissions.set(session, { ...admitted, close: (reason) => session.breakLink(reason) });
     this.#keepRecording();
     this.poll();

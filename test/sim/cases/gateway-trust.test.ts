@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { ownRequestsOf } from "../gateways/own-requests.ts";
+import { virtualHost } from "../world/virtual-process.ts";
 
 function secured() {
   const world = new GatewayWorld({
@@ -188,4 +189,21 @@ test("a read between pipelined writes keeps its reply when the leader dies", () 
   expect([world.talk(leader).ask("GET n"), client.takeReplies()]).toEqual([["14"], []]);
   leader.kill();
   expect(client.ask("GET n")).toEqual(["3", "3", "4", "1", "14", "14"]);
+});
+
+test("a node refuses the links of gateways for which it has no file descriptors", () => {
+  const { clientsPossible } = virtualHost;
+  Object.assign(virtualHost, { clientsPossible: 8 });
+  const world = new GatewayWorld();
+  try {
+    world.form();
+  } finally {
+    Object.assign(virtualHost, { clientsPossible });
+  }
+  const { leader } = world.shards[0];
+  const hello = (at) => `RAFT.GATEWAY 18 "" 0 0 1 ${String(at).repeat(32)} ""`;
+  const admin = world.talk(leader, "PING");
+  const replies = [1, 2, 3, 4, 5].flatMap((at) => world.talk(leader).ask(hello(at)));
+  expect([replies[0], replies[4]]).toEqual(["OK", expect.stringContaining("max number of gateway links")]);
+  expect(admin.ask("SET key 1")).toEqual(["OK"]);
 });

@@ -201,9 +201,10 @@ test("a node refuses the links of gateways for which it has no file descriptors"
     Object.assign(virtualHost, { clientsPossible });
   }
   const { leader } = world.shards[0];
-  const hello = (at) => `RAFT.GATEWAY 18 "" 0 0 1 ${String(at).repeat(32)} ""`;
   const admin = world.talk(leader, "PING");
-  const replies = [1, 2, 3, 4, 5].flatMap((at) => world.talk(leader).ask(hello(at)));
-  expect([replies[0], replies[4]]).toEqual(["OK", expect.stringContaining("max number of gateway links")]);
-  expect(admin.ask("SET key 1")).toEqual(["OK"]);
+  for (let count = 0; count < 4; count++) world.addGateway();
+  expect(admin.ask(`RAFT.GATEWAY 18 "" 0 0 1 ${"0".repeat(32)} ""`, "SET key 1")).toEqual([
+    expect.stringContaining("max number of gateway links"),
+    "OK",
+  ]);
 });

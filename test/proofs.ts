@@ -17,6 +17,7 @@ const runs = {
   "cross-shard": ["--cross-shard", "--seeds", "30"],
   corruption: ["--corruption", "--seeds", "18"],
   gateways: ["--gateways", "--seeds", "30"],
+  liveness: ["--liveness", "--seeds", "16"],
 };
 
 /** Those that one of the first seeds finds. `npm run sim -- --mutants` hunts all. */
@@ -77,6 +78,9 @@ const plantedBugs = [
   "gateway-resends-unasked",
   "gateway-skips-messages",
   "gateway-serves-revoked-user",
+  "timeout-despite-progress",
+  "stranded-at-old-leader",
+  "witness-does-not-relay",
   "witness-acknowledges-unstored",
   "witness-drops-early",
   "replacement-in-one-entry",

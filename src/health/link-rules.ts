@@ -18,13 +18,15 @@ export function cutLinks(nodes: readonly NodeView[]): readonly Finding[] {
       ? isReachedByOthers(node, nodes)
       : node.problem === null && (node.uptimeSeconds ?? 0) >= uptimeSecondsMin,
   );
-  const lacks = (one: NodeView, other: NodeView): boolean =>
-    other.id !== null && one.unlinkedIds.includes(other.id);
   return running.flatMap((one, at) =>
     running
       .slice(at + 1)
       .flatMap((other) => (lacks(one, other) || lacks(other, one) ? cutLink(one, other, nodes) : [])),
   );
+}
+
+function lacks(one: NodeView, other: NodeView): boolean {
+  return other.id !== null && one.unlinkedIds.includes(other.id);
 }
 
 function cutLink(one: NodeView, other: NodeView, nodes: readonly NodeView[]): Finding {

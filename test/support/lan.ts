@@ -56,11 +56,11 @@ export class Lan {
     switchboard.run("ip link set bridge up");
   }
 
-  addCard({ name, namespace }, card, host) {
-    this.switchboard.run(`ip link add ${name}${card} type veth peer name ${card} netns ${namespace.pid}`);
+  addCard({ name, net }, card, host) {
+    this.switchboard.run(`ip link add ${name}${card} type veth peer name ${card} netns ${net.pid}`);
     this.switchboard.run(`ip link set ${name}${card} master bridge up`);
-    namespace.run(`ip address add ${host}/24 dev ${card}`);
-    namespace.run(`ip link set ${card} up`);
+    net.run(`ip address add ${host}/24 dev ${card}`);
+    net.run(`ip link set ${card} up`);
   }
 
   /** Packets between the two are lost without a word. Returns what repairs that. */
@@ -70,24 +70,24 @@ export class Lan {
       [other, one],
     ];
     for (const [from, to] of ways)
-      from.namespace.run(`ip neighbour replace ${to.host} lladdr 02:00:00:00:00:00 nud permanent dev eth0`);
+      from.net.run(`ip neighbour replace ${to.host} lladdr 02:00:00:00:00:00 nud permanent dev eth0`);
     return () => {
-      for (const [from, to] of ways) from.namespace.run(`ip neighbour delete ${to.host} dev eth0`);
+      for (const [from, to] of ways) from.net.run(`ip neighbour delete ${to.host} dev eth0`);
     };
   }
 
   /** Limits the machine's line in both directions. */
-  throttle({ name, namespace }, megabits) {
+  throttle({ name, net }, megabits) {
     const rule = `root tbf rate ${megabits}mbit burst 16kb latency 200ms`;
-    namespace.run(`tc qdisc replace dev eth0 ${rule}`);
+    net.run(`tc qdisc replace dev eth0 ${rule}`);
     this.switchboard.run(`tc qdisc replace dev ${name}eth0 ${rule}`);
   }
 }
 
 class Machine {
-  constructor(place, namespace, number) {
+  constructor(place, net, number) {
     this.place = place;
-    this.namespace = namespace;
+    this.net = net;
     this.name = `m${number}`;
     this.host = `10.1.0.${number}`;
     this.address = `${this.host}:6379`;
@@ -98,16 +98,13 @@ class Machine {
     const [logPath, unixPath] = ["log", "sock"].map((ending) => join(this.place.folder, `${name}.${ending}`));
     const output = openSync(logPath, "a");
     const bind = flags.includes("--bind") ? [] : ["--bind", this.host];
-    const child = Bun.spawn(
-      [...this.namespace.prefix, executable, ...bind, "--unixsocket", unixPath, ...flags],
-      {
-        cwd: this.place.folder,
-        env: { ...process.env, ...env },
-        stdin: "ignore",
-        stdout: output,
-        stderr: output,
-      },
-    );
+    const child = Bun.spawn([...this.net.prefix, executable, ...bind, "--unixsocket", unixPath, ...flags], {
+      cwd: this.place.folder,
+      env: { ...process.env, ...env },
+      stdin: "ignore",
+      stdout: output,
+      stderr: output,
+    });
     closeSync(output);
     const server = {
       machine: this,
@@ -126,7 +123,7 @@ class Machine {
 
   /** Runs a command on this machine until it ends. */
   async run(command, env = {}) {
-    const child = Bun.spawn([...this.namespace.prefix, ...command], {
+    const child = Bun.spawn([...this.net.prefix, ...command], {
       cwd: this.place.folder,
       env: { ...process.env, ...env },
       stdin: "ignore",

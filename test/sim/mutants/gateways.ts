@@ -6,7 +6,35 @@ function mutant(name: string, summary: string, ...edits: readonly Edit[]): Mutan
   return { name, summary, histories: "gateways", edits };
 }
 
+function lasting(name: string, summary: string, ...edits: readonly Edit[]): Mutant {
+  return { name, summary, histories: "liveness", edits };
+}
+
 export const gateways: readonly Mutant[] = [
+  lasting("timeout-despite-progress", "a forwarded read times out while the bytes of its reply arrive", {
+    file: "forwarding/proxy-origin.ts",
+    find: "client.link?.progressMs ?? -Infinity,",
+    replace: "",
+  }),
+  lasting(
+    "stranded-at-old-leader",
+    "forwarded commands wait at a former leader that is cut off from the other nodes",
+    {
+      file: "forwarding/proxy-target.ts",
+      find: "if (clients.hasOpenRequests)",
+      replace: "if (clients.hasOpenRequests && waitMs < 0)",
+    },
+    {
+      file: "gateway/shard-watch.ts",
+      find: "const isDeposed = route.servedTerm > 0",
+      replace: "const isDeposed = route.servedTerm < 0",
+    },
+  ),
+  lasting("witness-does-not-relay", "gateways are not told of witnesses", {
+    file: "gateway/service/member-view.ts",
+    find: "members.filter(({ isWitness }) => isWitness).map(shardNodeOf)",
+    replace: "[]",
+  }),
   mutant(
     "gateway-resends-unasked",
     "a gateway sends a write again after a lost link, without asking for its outcome",
@@ -37,8 +65,8 @@ export const gateways: readonly Mutant[] = [
     },
     {
       file: "gateway/service/proven-users.ts",
-      find: "if (proof.creation !== user.creation && !this.#isValid(user, proof.presented)) return null;",
-      replace: "",
+      find: "if (proof.creation !== null && proof.creation !== user?.creation) {",
+      replace: "if (user === undefined) return;\n    if (proof.creation === undefined) {",
     },
   ),
 ];

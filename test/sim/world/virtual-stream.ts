@@ -259,9 +259,11 @@ export class VirtualEnd {
     const segmentBytes = this.#segmentBytes || Infinity;
     this.#segmentBytes = 0;
     let takenBytes = 0;
-    const late = this.#inbox.findIndex(
-      ({ bytes, readyMs }, at) => readyMs > nowMs || ((takenBytes += bytes.length) > segmentBytes && at > 0),
-    );
+    const late = this.#inbox.findIndex(({ bytes, readyMs }) => {
+      const isLate = readyMs > nowMs || takenBytes >= segmentBytes;
+      takenBytes += bytes.length;
+      return isLate;
+    });
     const ready = this.#inbox.splice(0, late < 0 ? this.#inbox.length : late);
     const [first] = ready as [Parcel];
     this.#network.linkTap?.delivered(this.other.host, this.host, nowMs - first.sentMs);

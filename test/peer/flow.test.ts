@@ -1,0 +1,149 @@
+// Flow control on forwarding links, between two transports.
+
+import { beforeEach, describe, expect, test } from "bun:test";
+import { FlowWindow } from "../../src/peer/flow/flow-window.ts";
+import { PartReceiver } from "../../src/peer/flow/part-receiver.ts";
+import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
+import { proxyRequest, TestWorld } from "./test-world.ts";
+
+const megabyte = 1024 * 1024;
+let world;
+beforeEach(() => void (world = new TestWorld()));
+
+/** The origin's end of a link, and a function that answers a request at the other end. */
+function linked() {
+  const { a, b } = world.pair();
+  const origin = a.transport.proxySenderTo(2);
+  origin.request(proxyRequest(1));
+  world.clock.advance(10);
+  const { sender } = b.listener.requests[0].session;
+  const reply = (clientId, requestId, sizeBytes) =>
+    sender.response(
+      { kind: "reply", requestId, bytes: Buffer.alloc(sizeBytes, requestId) },
+      { clientId, followsPushes: false },
+    );
+  return {
+    a,
+    b,
+    origin,
+    sender,
+    reply,
+    answered: () => a.listener.responses.map(({ requestId }) => requestId),
+  };
+}
+
+describe("a forwarding link", () => {
+  test("keeps the order of each client's replies, and lets those of others pass", () => {
+    const { a, answered, reply } = linked();
+    for (const [clientId, requestId, sizeBytes] of [
+      [1, 1, megabyte],
+      [1, 2, 10],
+      [2, 3, 10],
+      [3, 4, 100_000],
+    ])
+      reply(clientId, requestId, sizeBytes);
+    world.clock.advance(500);
+    expect(answered()).toEqual([3, 4, 1, 2]);
+    expect(Buffer.from(a.listener.responses[2].bytes).equals(Buffer.alloc(megabyte, 1))).toBeTrue();
+  });
+
+  test("encodes a large reply as it is sent", () => {
+    const { a, sender } = linked();
+    const buffer = new ReplyBuffer();
+    buffer.bulk("x".repeat(2 * megabyte));
+    const rest = buffer.detach();
+    sender.response(
+      { kind: "reply", requestId: 1, bytes: new Uint8Array(0), rest },
+      { clientId: 1, followsPushes: false },
+    );
+    world.clock.advance(0);
+    expect(rest.sizeBytes).toBeGreaterThan(megabyte);
+    world.clock.advance(500);
+    expect(
+      Buffer.from(a.listener.responses[0].bytes).toString() ===
+        `$${2 * megabyte}\r\n${"x".repeat(2 * megabyte)}\r\n`,
+    ).toBeTrue();
+  });
+
+  test("holds back the replies of a paused client only", () => {
+    const { answered, origin, reply } = linked();
+    origin.pause(1, true);
+    world.clock.advance(10);
+    reply(1, 1, 10);
+    reply(2, 2, 100_000);
+    world.clock.advance(500);
+    expect(answered()).toEqual([2]);
+    origin.pause(1, false);
+    world.clock.advance(10);
+    expect(answered()).toEqual([2, 1]);
+  });
+
+  test("withdraws the incomplete reply of a client that has gone", () => {
+    const { answered, origin, reply, sender } = linked();
+    reply(1, 1, 50 * megabyte);
+    while (!origin.isReceiving(1)) world.clock.advance(0.1);
+    sender.drop(1);
+    world.clock.advance(500);
+    expect([answered(), origin.isReceiving(1)]).toEqual([[], false]);
+  });
+
+  test("returns a request as not executed if the link ends before its last part has left", () => {
+    const { a, b, origin } = linked();
+    origin.request(proxyRequest(2, ["SET", "k", "x".repeat(megabyte)]));
+    world.clock.advance(0);
+    world.connectionOf("proxy").cut();
+    world.clock.advance(0);
+    expect(a.listener.responses).toEqual([{ kind: "notExecuted", requestId: 2 }]);
+    expect(b.listener.requests).toHaveLength(1);
+  });
+});
+
+test.each([
+  [
+    "too many bytes",
+    [
+      [1, 0, 600, 1],
+      [2, 0, 600, 1],
+    ],
+    "over the limit",
+  ],
+  [
+    "a gap",
+    [
+      [1, 0, 600, 1],
+      [1, 20, 600, 1],
+    ],
+    "does not continue",
+  ],
+  ["no beginning", [[1, 10, 600, 1]], "does not continue"],
+  ["a missing field", [[1, 0, 600]], "count"],
+])("PartReceiver refuses parts with %s", (_, parts, problem) => {
+  const receiver = new PartReceiver(1000);
+  expect(parts.map((fields) => receiver.take({ fields, body: new Uint8Array(10) })).at(-1)).toContain(
+    problem,
+  );
+});
+
+test.each([
+  [4, 1],
+  [100, 100],
+  [1000, 1],
+])("FlowWindow fills a line of %d Mbit/s and %d ms, and keeps its queue short", (megabits, roundTripMs) => {
+  const window = new FlowWindow();
+  const bytesPerMs = 125 * megabits;
+  const acknowledgements = [];
+  let [nowMs, freeMs, sentBytes, sentAtHalf] = [0, 0, 0, 0];
+  while (nowMs < 6000) {
+    for (const partBytes = window.sizeBytes >> 3; window.transitBytes < window.sizeBytes;) {
+      window.sent(partBytes);
+      window.measure(nowMs);
+      freeMs = Math.max(freeMs, nowMs) + partBytes / bytesPerMs;
+      acknowledgements.push([(sentBytes += partBytes), freeMs + roundTripMs]);
+    }
+    if (nowMs < 3000) sentAtHalf = sentBytes;
+    else expect(freeMs - nowMs).toBeLessThan(150);
+    const [totalBytes, atMs] = acknowledgements.shift();
+    window.acknowledge(totalBytes, (nowMs = atMs));
+  }
+  expect((sentBytes - sentAtHalf) / 3000).toBeGreaterThan(0.9 * bytesPerMs);
+});

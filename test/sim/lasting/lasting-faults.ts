@@ -9,7 +9,7 @@ import type { VirtualWorld } from "../world/virtual-world.ts";
 /** The range of the rates of slow links. */
 export const megabits = { min: 3, max: 8 } as const;
 
-const nodeFaults = ["kill", "power-cut", "freeze", "isolate", "isolate", "cut-some", "cut-some"] as const;
+const nodeFaults = ["kill", "power-cut", "freeze", "isolate", "isolate", "cut-some", "hide", "hide"] as const;
 
 export class LastingFaults {
   readonly core: readonly VirtualMachine[];
@@ -57,6 +57,7 @@ export class LastingFaults {
     const peers = this.#shard.machines.filter((other) => other !== victim);
     return () => {
       this.#record(victim.name, kind);
+      if (kind === "hide") return this.#hide(victim, peers);
       if (kind === "isolate" || kind === "cut-some") {
         const cut =
           kind === "isolate"
@@ -70,6 +71,13 @@ export class LastingFaults {
       else if (kind === "power-cut") victim.cutPower();
       else victim.process!.standStill(3_600_000);
     };
+  }
+
+  /** The node keeps just enough links for a majority, first that to a witness. Gateways reach it only through those nodes. */
+  #hide(victim: VirtualMachine, peers: readonly VirtualMachine[]): void {
+    const ordered = peers.toSorted((one, other) => Number(other.isWitness) - Number(one.isWitness));
+    for (const other of [...ordered.slice(peers.length / 2), ...this.#world.gateways])
+      this.#cut(victim, other);
   }
 
   /** In one direction, or in both. */

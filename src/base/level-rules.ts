@@ -234,6 +234,8 @@ export const ruleLevels = {
   bindsTickets: 18,
   /** A RAFT.COMMIT of a gateway names the gathered keys that its user may not write, and fails if it would change one. */
   guardsGatheredKeys: 18,
+  /** Scripts join the transaction of a pipeline, whose parts are tried first (RAFT.TRY) and may run only in part. */
+  triesPipelines: 18,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -107,6 +107,9 @@ export const throttleLevel = 16;
 /** The first level at which nodes serve gateways. */
 export const gatewaysLevel = 17;
 
+/** The first level at which scripts join the transaction of a pipeline. */
+export const pipelinedScriptsLevel = 18;
+
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;
 

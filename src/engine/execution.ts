@@ -32,7 +32,7 @@ import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
 import { CommandBudgets, refusalFor } from "./limits/command-budget.ts";
 import { AttemptRunner } from "./slots/attempt-runner.ts";
-import type { PartScope } from "./slots/attempts.ts";
+import { needsOtherShards, type PartScope } from "./slots/attempts.ts";
 import type { MissingKey } from "./slots/missing-keys.ts";
 import { EffectRecorder } from "./effects/recorder.ts";
 import { type ExecutionEvents, noEvents, type ScriptStops } from "./execution-events.ts";
@@ -130,8 +130,9 @@ export class Execution implements DataContext {
 
   get random(): SeededRandom {
     if (!this.#seeded) {
+      if (this.part?.seed !== undefined) this.#random.reseed(...this.part.seed);
       // Reads have the negative seeds.
-      if (this.#isRead) this.#random.reseed(-this.#index, this.#reads);
+      else if (this.#isRead) this.#random.reseed(-this.#index, this.#reads);
       else if (this.keyspace.rules.countsWaiters) this.#random.reseed(this.#index, this.#ordinal);
       else this.#random.reseed(this.#packedPosition);
       this.#seeded = true;
@@ -306,6 +307,7 @@ export class Execution implements DataContext {
   }
 
   denied(call: DeniedCall): void {
+    if (this.part?.trial !== undefined) this.attempts.stop(needsOtherShards);
     const heard = this.#reported ?? (this.#isHeard ? this.#call : null);
     if (heard !== null) reportDenial(heard, call);
   }

@@ -123,6 +123,8 @@ const callMark = "\x01";
 
 /** One of each variant is enough for a whole process: a run leaves nothing behind. */
 export class ScriptEngine {
+  /** By the last run. */
+  stepsTaken = 0;
   readonly #variant: Variant;
   readonly #bootstrap = lazily(() => bootstrapOf(this.#variant));
   #module: WebAssembly.Module | null = null;
@@ -205,6 +207,7 @@ export class ScriptEngine {
     machine.restore(program.state);
     this.#writer.protocol = 2;
     machine.begin(args.limits);
+    this.stepsTaken = args.limits.stepsMax;
     let replyAt: number;
     try {
       const place = writeArguments(machine, args, this.#variant);
@@ -219,6 +222,7 @@ export class ScriptEngine {
       machine.reset();
       return outcome;
     }
+    this.stepsTaken -= machine.stepsLeft;
     if (replyAt === 0) return "overflowed";
     if (sink === null || this.#host?.isAbandoned === true) return "replied";
     const error = errorAt(machine.bytes, replyAt);

@@ -4,6 +4,7 @@
 import { type Arguments, argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { logLevels } from "../../base/logger.ts";
 import { featureLevel } from "../../base/version.ts";
+import { needsOtherShards } from "../../engine/slots/attempts.ts";
 import { errorOfUnexecutedScript, type MissingKey } from "../../engine/slots/missing-keys.ts";
 import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
@@ -117,6 +118,7 @@ export class CommandHost implements ScriptHost {
     if (found.kind === "error") return;
     const { command } = found;
     if (command.scope === "local") {
+      if (!context.isLogged && context.part?.trial !== undefined) context.attempts.stop(needsOtherShards);
       const { errorCount } = reply;
       this.#answerHere(command, stringsOf(args), reply);
       // After SELECT, which Redis shows in the database that it has chosen.

@@ -84,6 +84,11 @@ function runOnce(context: DataContext, runnable: Runnable, call: ScriptCall): vo
   };
   const outcome = engines[program.variant].run(program, args, host, reply === noReply ? null : reply);
   host.end();
+  const trial = context.part?.trial;
+  if (trial !== undefined) {
+    trial.stepsLeft -= engines[program.variant].stepsTaken;
+    if (outcome === "stopped") context.attempts.stop(stoppedError(args.limits));
+  }
   if (host.unexecutedError !== null) return reply.error(host.unexecutedError);
   // Within another command, the reply counts only if the attempt is kept.
   if (context.attempts.isStopped)
@@ -112,7 +117,11 @@ function noteStop({ isLogged, keyspace, nowMs, stoppedScripts }: DataContext, id
   refusedScripts.set(id, nowMs + refusedAfterStopMs);
 }
 
-function limitsFor({ caller, keyspace }: DataContext): ScriptLimits {
+function limitsFor({ caller, keyspace, part }: DataContext): ScriptLimits {
+  if (part?.trial !== undefined) {
+    const limits = configuredLimits(keyspace.limits.scriptSteps);
+    return { ...limits, stepsMax: Math.min(limits.stepsMax, Math.max(0, part.trial.stepsLeft)) };
+  }
   if (!caller.mayRunLong) return tightLimits;
   return keyspace.rules.limitsWork ? configuredLimits(keyspace.limits.scriptSteps) : wideLimits;
 }

@@ -76,6 +76,11 @@ export interface PartScope {
   readonly stubTypeOf?: (key: NamedKey) => ValueType | null;
   /** Whether the part has lacked something, so that it runs on guessed values and will be rolled back. */
   readonly isGuessing?: () => boolean;
+  /**
+   * Set while a call of a pipeline is tried. Its scripts take their steps from here. The attempt stops when those run out, when a call is
+   * denied, because ACL LOG needs its client, and when a read asks the node, whose time is not that of the other shards.
+   */
+  readonly trial?: { stepsLeft: number };
   /** A slot migration repeats a call on its copy of one key, so the call must leave the keys that are linked to it alone. */
   readonly isReplay?: true;
   /** The part is the whole transaction, and has one command. */

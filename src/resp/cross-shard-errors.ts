@@ -36,6 +36,8 @@ export const crossShardErrors = {
   repliesTooLarge: "ERR the replies of the pipeline may be too large for one transaction",
   repliesTookTooMuch:
     "ERR The command was not executed: the replies before it in a pipeline over several shards exceed 64 MB. Send it again",
+  scriptLeftItsKeys:
+    "ERR The script was not executed: it needs more than its declared keys, which it did not when its pipeline over several shards was prepared. Send it again",
   backupBegins: "TRYAGAIN The command was not executed: a backup is about to begin",
   pinOfDatabaseZero: "ERR database 0 cannot be pinned: cluster clients compute the slots of its keys",
   pinsWhileShardsChange:

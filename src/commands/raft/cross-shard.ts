@@ -1,6 +1,7 @@
 // The internal commands by which shards act as one server.
 
 import type { Command } from "../../engine/command.ts";
+import { tryCommand } from "../../shard-entries/cross-shard/try.ts";
 import { awaitCommand, lastIdCommand } from "../waiting/await.ts";
 import { reservationCommands } from "../waiting/reservations.ts";
 import { changesCommand } from "./changes.ts";
@@ -14,6 +15,7 @@ import { scanStepCommand } from "../keys/shard-scan.ts";
 
 export const crossShardCommands: readonly Command[] = [
   prepareCommand,
+  tryCommand,
   ...decisionCommands,
   ...crossShardReadCommands,
   awaitCommand,

@@ -17,6 +17,7 @@ import { permitsCommit, permitsFinish, restrictedCommit } from "./gateway-rules.
 import { type GatheredResult, GatheredRound, runGathered } from "./gathered-runs.ts";
 import {
   type Commit,
+  type Ending,
   endingTexts,
   type Needs,
   type Outcome,
@@ -81,6 +82,7 @@ const commit = entry(
     const own = message.endings.get(shard.id);
     const isTooNew = message.readOnly != null && !context.keyspace.rules.guardsGatheredKeys;
     if (!reader.isValid || own === undefined || isTooNew) return errors.syntax;
+    if (message.endings.values().some((ending) => isEndingTooNew(context, ending))) return errors.syntax;
     const part = transactions.ended.has(id) ? undefined : transactions.prepared.get(id);
     const result =
       part?.home === shard.id
@@ -94,6 +96,11 @@ const commit = entry(
   },
   { decidesTransaction: true, permitsGateway: permitsCommit, restrictedForGateway: restrictedCommit },
 );
+
+/** Older builds cannot read it. */
+function isEndingTooNew({ keyspace }: DataContext, { triedCount }: Ending): boolean {
+  return triedCount !== undefined && !keyspace.rules.triesPipelines;
+}
 
 /** Runs the home's part, and commits the transaction unless that fails. */
 function decide(
@@ -158,7 +165,7 @@ const finish = entry(
   (context, { transactions }, reader) => {
     const id = reader.text();
     const ending = reader.flag() ? readLastEnding(reader) : null;
-    if (!reader.isValid) return errors.syntax;
+    if (!reader.isValid || (ending !== null && isEndingTooNew(context, ending))) return errors.syntax;
     if (transactions.decisions.has(id)) return { id };
     const part = endPart(context.keyspace, id, ending !== null);
     if (part === undefined || ending === null) return { id };

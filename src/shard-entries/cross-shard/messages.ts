@@ -3,6 +3,7 @@
 //
 //   RAFT.PREPARE   to each participant     locks keys, and stores the part
 //   RAFT.RENEW     to each participant     the coordinator is alive, and still waits for a shard
+//   RAFT.TRY       to each participant     runs the part of a pipeline with scripts, and rolls it back
 //   RAFT.COMMIT    to the home             the decision; runs the home's part
 //   RAFT.RESOLVE   to the home             a participant asks for the decision, which is abort unless there is one
 //   RAFT.FINISH    to each participant     runs or drops the part
@@ -158,6 +159,8 @@ export interface Ending {
   readonly atMs: number;
   /** Whether it runs the calls that it has stored. */
   readonly runsPart: boolean;
+  /** For a part that was tried by RAFT.TRY: how many of those calls it runs. Written in the place of `runsPart`, as 2 or more. */
+  readonly triedCount?: number | undefined;
   /** Calls to run after the stored ones. */
   readonly calls: readonly InnerCall[];
   /** The participant's keys that the home has changed, and those that it has removed. */
@@ -307,6 +310,7 @@ export function readPrepared(reader: TextReader): Prepared {
 export function endingTexts({
   atMs,
   runsPart,
+  triedCount,
   calls,
   pieces,
   removed,
@@ -314,7 +318,8 @@ export function endingTexts({
   flushes = [],
   expiries = [],
 }: Ending): readonly string[] {
-  const writer = writePieces(new TextWriter().number(atMs).flag(runsPart).calls(calls), pieces).keys(removed);
+  const form = triedCount === undefined ? Number(runsPart) : triedCount + 2;
+  const writer = writePieces(new TextWriter().number(atMs).number(form).calls(calls), pieces).keys(removed);
   if (events.length + flushes.length + expiries.length > 0) writer.keyEvents(events);
   if (flushes.length + expiries.length > 0) writer.calls(flushes);
   return (expiries.length > 0 ? writer.list(expiries, (each) => writeExpiry(writer, each)) : writer).texts;
@@ -322,9 +327,11 @@ export function endingTexts({
 
 /** The inverse of `endingTexts`, up to the events. */
 export function readEnding(reader: TextReader): Ending {
+  const [atMs, form] = [reader.number(), reader.number()];
   return {
-    atMs: reader.number(),
-    runsPart: reader.flag(),
+    atMs,
+    runsPart: form > 0,
+    ...(form > 1 && { triedCount: form - 2 }),
     calls: reader.calls(),
     pieces: readPieces(reader),
     removed: reader.keys(),

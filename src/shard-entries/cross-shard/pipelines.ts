@@ -3,11 +3,14 @@
 // blocked clients are served in between and each has its own limits.
 
 import { byteStringOf } from "../../base/byte-strings.ts";
+import type { PartScope } from "../../engine/slots/attempts.ts";
+import { isScript } from "../../engine/slots/named-keys.ts";
 import { type InnerCall, transactionOf } from "../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
+import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { usesNamedKeysOnly } from "../../engine/slots/ownership.ts";
@@ -22,26 +25,37 @@ import {
 import type { NamedKey } from "../../engine/slots/text-lists.ts";
 
 /** All replies of a part are in memory at once, on every replica. Changing it needs a feature level. */
-const replyBytesMax = 16 * 1024 * 1024;
+export const replyBytesMax = 16 * 1024 * 1024;
 /** Commands such as SETRANGE make values that are far larger than their arguments. Beyond this, the rest of a part is refused. */
 export const actualReplyBytesMax = 4 * replyBytesMax;
 
 /** The keys of a command or MULTI that can be in such a transaction, none for PUBLISH; null if it cannot. */
 export function pipelinedKeysOf(commands: CommandTable, call: FoundCall): readonly NamedKey[] | null {
   if (call.command.channels !== undefined && call.command.keySpecs.length === 0) return [];
-  const calls = plainCallsOf(commands, call);
-  const keys = calls?.flatMap(namedKeysOf) ?? [];
+  const calls = callsWithin(commands, call);
+  const keys = calls.every((each) => isPlain(each) || isScript(each)) ? calls.flatMap(namedKeysOf) : [];
   return keys.length === 0 ? null : keys;
 }
 
-/** The command, or those of a MULTI that watches nothing. Null if one may block, publish, or use keys that it does not name. */
-function plainCallsOf(commands: CommandTable, call: FoundCall): readonly FoundCall[] | null {
+/** The scripts of a call that can be in such a transaction. They have to be tried first (pipelined-scripts.ts). */
+export function pipelinedScriptsOf(commands: CommandTable, call: FoundCall): readonly FoundCall[] {
+  return callsWithin(commands, call).filter(isScript);
+}
+
+/** The command, or those of a MULTI that watches nothing. */
+function callsWithin(commands: CommandTable, call: FoundCall): readonly FoundCall[] {
   const transaction = isTransaction(call) ? transactionOf(call.args) : null;
-  const calls = transaction?.watched.length === 0 ? foundCalls(commands, transaction.calls) : [call];
+  return transaction?.watched.length === 0 ? foundCalls(commands, transaction.calls) : [call];
+}
+
+/** As `callsWithin`; null unless all are plain. */
+function plainCallsOf(commands: CommandTable, call: FoundCall): readonly FoundCall[] | null {
+  const calls = callsWithin(commands, call);
   return calls.every(isPlain) ? calls : null;
 }
 
-function isPlain({ command, args }: FoundCall): boolean {
+/** False if the call may block, publish, or use keys that it does not name. */
+export function isPlain({ command, args }: FoundCall): boolean {
   if (command.keySpecs.length === 0 || command.group === "pubsub") return false;
   return usesNamedKeysOnly(command) && command.waits?.(args) !== true;
 }
@@ -71,22 +85,30 @@ export function mayReplyTooMuch(
 
 const buffer = new ReplyBuffer();
 
-/** Runs calls that are permitted already. Returns their encoded replies. */
+/** Runs calls that are permitted already, each in its scope if there is `scopeOf`. Returns their encoded replies. */
 export function runSeparately(
   context: DataContext,
   calls: readonly InnerCall[],
   protocol: 2 | 3,
-  caller: Caller = context.caller,
+  {
+    caller,
+    scopeOf,
+  }: { readonly caller: Caller; readonly scopeOf?: (call: FoundCall, at: number) => PartScope } = context,
 ): string[] {
   buffer.protocol = protocol;
+  buffer.isUnheard = context.reply === noReply || context.reply.isUnheard === true;
   let bytes = 0;
-  return calls.map(({ args, dbIndex }) => {
+  return calls.map(({ args, dbIndex }, at) => {
     const found = context.commands.lookupAt(context.keyspace.level, args);
     if (found.kind === "error") buffer.error(found.text);
     else if (bytes > actualReplyBytesMax) buffer.error(crossShardErrors.repliesTookTooMuch);
     else if (found.command.scope !== "data" || (found.isWrite && !context.isLogged))
       buffer.error(errorFor.unknownCommand(args));
-    else context.executeSeparately({ command: found.command, args, dbIndex, caller }, buffer);
+    else {
+      const call = { command: found.command, args, dbIndex, caller };
+      if (scopeOf === undefined) context.executeSeparately(call, buffer);
+      else context.within(scopeOf(call, at), () => context.executeSeparately(call, buffer));
+    }
     bytes += buffer.sizeBytes;
     return byteStringOf(buffer.takeAll());
   });

@@ -11,12 +11,12 @@ import { type DataCommand, dataCommand } from "../../engine/command.ts";
 import { permitsRead } from "./gateway-rules.ts";
 import { type Opening, openingWriter, readOpening, readUsedKeys, requestWriter } from "./messages.ts";
 import { answerTexts, readFacts, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
-import { runSeparately } from "./pipelines.ts";
 import { type NamedKey, TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
+import { readPipeline } from "./pipelined-scripts.ts";
 
 /** The reply to the first round of a read. */
 export interface ReadResult {
-  /** Null if a watched key has changed. */
+  /** Null if a watched key has changed. Too few if a script of a pipeline cannot run without locks. */
   readonly replies: readonly string[] | null;
   /** The state that was read, for `validateArgs`. */
   readonly position: readonly string[];
@@ -55,7 +55,7 @@ const read = dataCommand({
     const position = [revision, `=${existing.join("")}`, epochSumOf(shard, keyspace.pins, keys)].map(String);
     const writer = new TextWriter().textList(position);
     if (watched.some((key) => hasChanged(keyspace, key))) writer.flag(false);
-    else writer.flag(true).textList((isPipeline ? runSeparately : runCalls)(context, calls, protocol));
+    else writer.flag(true).textList((isPipeline ? readPipeline : runCalls)(context, calls, protocol));
     answerTexts(reply, writer.texts);
   },
 });

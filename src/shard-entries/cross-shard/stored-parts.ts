@@ -12,6 +12,7 @@ import { type PreparedPart, roundOf } from "../../shard-state/transactions.ts";
 import { hasPatternKeys } from "./gathering.ts";
 import { type Ending, type Needs, type PartCalls, readPartCalls } from "./messages.ts";
 import { runCalls } from "./parts.ts";
+import { runTriedCalls } from "./pipelined-scripts.ts";
 import { runSeparately } from "./pipelines.ts";
 import { removeTravelled, storeExpiry, storePieces } from "./travelling-values.ts";
 
@@ -64,8 +65,10 @@ export function runPart(
   ending: Ending,
   isDecided: boolean,
 ): PartResult {
-  const { caller, calls, isPipeline, protocol } = part;
-  if (isPipeline) return { replies: runSeparately(context, calls, protocol, caller), failure: null };
+  const { calls, isPipeline, protocol } = part;
+  if (isPipeline && ending.triedCount !== undefined)
+    return { replies: runTriedCalls(context, part, ending.atMs, ending.triedCount), failure: null };
+  if (isPipeline) return { replies: runSeparately(context, calls, protocol, part), failure: null };
   return context.within(scopeOf(context, part, ending.atMs, context.keyspace.shard!.id), () => {
     storeChanges(context, part, ending);
     const all = ending.runsPart ? [...calls, ...ending.calls] : ending.calls;

@@ -21,6 +21,8 @@ import type { ShardEnvironment } from "../member.ts";
 import type { LockWaits } from "./status.ts";
 import { withLinkedKeys } from "../../../engine/slots/linked-keys.ts";
 import { CorruptValueError, orCorrupt } from "../../../base/corrupt-value.ts";
+import { PipelineLocks } from "./pipeline-locks.ts";
+import { rulesOfAllShards } from "./session.ts";
 
 export interface LockQueueOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
   readonly keyspace: () => Keyspace;
@@ -43,6 +45,7 @@ export class LockQueue {
   /** PREPAREs on their way through the log. */
   readonly #proposed = new Map<Request, Footprint>();
   readonly #proposedKeys = new LockSet();
+  readonly #pipelineLocks = new PipelineLocks();
   /** By id, oldest first. */
   readonly #waiting = new Map<string, WaitingPrepare>();
   /** The keys of the ordinary commands that are held, and can expect their locks soon. */
@@ -87,7 +90,7 @@ export class LockQueue {
     const isPrepare = request.command === prepareCommand;
     this.#dropAnswered();
     if (request.command === renewCommand) return this.#holdsRenewal(request);
-    const footprint = this.#footprintOf(request);
+    const footprint = this.#awaitedBy(transactions, request);
     const parts = footprint.reach === null ? [footprint] : [footprint, footprint.reach];
     const isLocked =
       awaitsLocks(transactions, footprint) || parts.some((part) => this.#proposedKeys.overlaps(part));
@@ -137,6 +140,17 @@ export class LockQueue {
 
   #footprintOf(request: Request): CallFootprint {
     return footprintOf(this.#options.keyspace(), this.#options.commands, request);
+  }
+
+  /** The locks that the request waits for. Only the node of a client that sees one server sends a script again that has met a lock. */
+  #awaitedBy(transactions: Transactions, request: Request): CallFootprint {
+    const footprint = this.#footprintOf(request);
+    const passes =
+      footprint.reach?.isWhole === true &&
+      request.caller.seesOneServer === true &&
+      rulesOfAllShards(this.#options).triesPipelines &&
+      this.#pipelineLocks.mayPass(footprint.keys, transactions, this.#proposed);
+    return passes ? { ...footprint, reach: null } : footprint;
   }
 
   /** Whether the request may take an element that is reserved for a blocked client. */

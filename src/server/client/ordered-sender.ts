@@ -3,15 +3,18 @@
 //
 //   SET a  SET a2 │ LPUSH b        two rounds
 //   SET a  SET b  SET c  SET a     one transaction
+//
+// A transaction with scripts costs more, and may commit only its first commands. So scripts join only a long series, and only while that saves time.
 
 import type { Clock } from "../../base/clock.ts";
-import { pipelinedKeysOf } from "../../shard-entries/cross-shard/pipelines.ts";
+import { pipelinedKeysOf, pipelinedScriptsOf } from "../../shard-entries/cross-shard/pipelines.ts";
 import { publishCommand } from "../../commands/pubsub/publishing.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import {
   batchBytesMax,
   batchCallsMax,
   type BatchResult,
+  type Executed,
   type PipelinedCall,
 } from "../../node/coordination/cross-shard/pipeline-batches.ts";
 import type { Client } from "./client.ts";
@@ -33,12 +36,23 @@ export interface OrderedSenderOptions {
 
 /** As many as a transaction takes. */
 const roundsPerTransaction = 3;
+/** One with scripts takes four, and as many again if it has to wait for another. */
+const roundsPerScriptTransaction = 8;
 /** After a transaction could not run, commands go shard after shard for this long. */
 const pauseMsMin = 250;
 /** And at least so many times as long as a refused one took: it may have fetched all its values from the tier, and the next is nearly the same. */
 const pauseFactor = 10;
 /** A series may have failed for its length, as one that a busy shard cannot read in time. The next is a quarter as long, but not below this. */
 const shortenedCallsMin = 64;
+
+/** Commands that can be in one transaction. */
+interface PlannedSeries {
+  readonly calls: readonly PipelinedCall[];
+  /** For each call, how many rounds it takes together with those before it, if they are not this one transaction. */
+  readonly roundCounts: readonly number[];
+  readonly sizeBytes: number;
+  readonly hasScripts: boolean;
+}
 
 /** Owned by one client's `ShardQueues`. */
 export class OrderedSender {
@@ -53,6 +67,9 @@ export class OrderedSender {
   /** A script that only reads is under way. It may have to be sent again with more keys, and must not see a later write then. */
   #hasOpenRead = false;
   #pausedUntilMs = 0;
+  /** Scripts join only a series that would take so many rounds. It is raised until the end of their pause. */
+  #scriptRoundsMin = roundsPerScriptTransaction;
+  #scriptsPausedUntilMs = 0;
   /** Grows by an eighth with each transaction that succeeds. */
   #callsMax = batchCallsMax;
 
@@ -92,31 +109,21 @@ export class OrderedSender {
   }
 
   #beginTransaction(): boolean {
-    const { answered, client, clock, handedBack, node } = this.#options;
+    const { client, clock, node } = this.#options;
     const coordinator = node.crossShard;
     if (this.unsent.length < 2 || coordinator === null || client.noTouch) return false;
-    if (clock.monotonicMs() < this.#pausedUntilMs) return false;
-    const { calls, roundCount, sizeBytes } = this.#series();
-    if (roundCount < roundsPerTransaction || !coordinator.takesPipelines) return false;
+    const startedMs = clock.monotonicMs();
+    if (startedMs < this.#pausedUntilMs) return false;
+    if (startedMs >= this.#scriptsPausedUntilMs) this.#scriptRoundsMin = roundsPerScriptTransaction;
+    let series = this.#series(this.#scriptRoundsMin < Infinity && coordinator.takesPipelinedScripts);
+    if (series.hasScripts && series.roundCounts.at(-1)! < this.#scriptRoundsMin) series = this.#series(false);
+    const { calls, hasScripts, roundCounts, sizeBytes } = series;
+    if ((roundCounts.at(-1) ?? 0) < roundsPerTransaction || !coordinator.takesPipelines) return false;
     const places = this.unsent.splice(0, calls.length);
     const isWrite = places.some(({ request }) => request.isWrite);
     const shardIds = [...new Set(calls.flatMap((call) => call.shardIds))];
     for (const shardId of isWrite ? shardIds : [])
       if (shardId !== node.clusterId) node.remoteShards?.writesTo(client, shardId);
-    const startedMs = clock.monotonicMs();
-    const done = (result: BatchResult): void => {
-      this.#isInTransaction = false;
-      if (typeof result !== "string") {
-        this.#callsMax = Math.min(batchCallsMax, this.#callsMax + (this.#callsMax >> 3));
-        return answered(places, result);
-      }
-      this.#callsMax = Math.max(shortenedCallsMin, calls.length >> 2);
-      this.unsent = [...places, ...this.unsent];
-      const nowMs = clock.monotonicMs();
-      const wastedMs = result === "refused" ? nowMs - startedMs : 0;
-      this.#pausedUntilMs = nowMs + Math.max(pauseMsMin, pauseFactor * wastedMs);
-      handedBack();
-    };
     this.#isInTransaction = true;
     coordinator.pipelines.submit({
       user: client.user,
@@ -124,37 +131,76 @@ export class OrderedSender {
       calls,
       shardIds,
       isWrite,
+      hasScripts,
       load: Math.max(calls.length / batchCallsMax, sizeBytes / batchBytesMax),
-      done,
+      done: (result) => this.#ended(places, series, result, clock.monotonicMs() - startedMs),
     });
     return true;
   }
 
-  /** The oldest commands, as far as they can be in one transaction, and how many rounds they would take without one. */
-  #series(): {
-    readonly calls: readonly PipelinedCall[];
-    readonly roundCount: number;
-    readonly sizeBytes: number;
-  } {
-    const { client, node } = this.#options;
+  #ended(places: readonly Place[], series: PlannedSeries, result: BatchResult, tookMs: number): void {
+    const { answered, handedBack } = this.#options;
+    this.#isInTransaction = false;
+    const replies = typeof result === "string" ? [] : result.replies;
+    if (replies.length < places.length) this.unsent = [...places.slice(replies.length), ...this.unsent];
+    if (typeof result === "string") {
+      this.#callsMax = Math.max(shortenedCallsMin, places.length >> 2);
+      this.#pausedUntilMs = this.#endOfPause(result === "refused" ? tookMs : 0);
+      return handedBack();
+    }
+    this.#callsMax = Math.min(batchCallsMax, this.#callsMax + (this.#callsMax >> 3));
+    if (series.hasScripts && !result.isFull) this.#judge(series, result, tookMs);
+    answered(places.slice(0, replies.length), replies);
+  }
+
+  /** Makes scripts pause if their transaction has taken longer than its commands would have one by one. */
+  #judge({ calls, roundCounts }: PlannedSeries, { replies, roundTripMs }: Executed, tookMs: number): void {
+    if (replies.length > 0 && tookMs <= roundTripMs * roundCounts[replies.length - 1]!) return;
+    // If it was cut short, a longer series would do no better.
+    this.#scriptRoundsMin = replies.length < calls.length ? Infinity : (2 * tookMs) / roundTripMs;
+    this.#scriptsPausedUntilMs = this.#endOfPause(tookMs);
+  }
+
+  #endOfPause(wastedMs: number): number {
+    return this.#options.clock.monotonicMs() + Math.max(pauseMsMin, pauseFactor * wastedMs);
+  }
+
+  /** The oldest commands, as far as they can be in one transaction. */
+  #series(takesScripts: boolean): PlannedSeries {
+    const { client, clock, node } = this.#options;
+    const { commands } = client.context;
+    const coordinator = node.crossShard!;
+    const nowMs = clock.monotonicMs();
     const calls: PipelinedCall[] = [];
+    const roundCounts: number[] = [];
     let [roundCount, sizeBytes] = [0, 0];
+    /** The rounds up to the last script; 0 without one. The commands behind it could be a transaction of their own. */
+    let roundsToScript = 0;
     for (const { asker, sent, sizeBytes: bytes } of this.unsent) {
-      const { command, args, dbIndex, report } = sent;
       if (calls.length === this.#callsMax || sizeBytes + bytes > batchBytesMax) break;
       // A report of the keys that were read comes only with a reply of its own.
-      const keys =
-        asker === client && report === null
-          ? pipelinedKeysOf(client.context.commands, { command, args, dbIndex })
-          : null;
-      const shardIds = keys === null ? null : node.crossShard!.shardsOf(keys);
+      if (asker !== client || sent.report !== null) break;
+      const { command, args, dbIndex } = sent;
+      const keys = pipelinedKeysOf(commands, { command, args, dbIndex });
+      const shardIds = keys === null ? null : coordinator.shardsOf(keys);
       if (keys === null || shardIds === null) break;
+      const call = { command, args, dbIndex, keys, shardIds };
+      const scripts = command.runsOthers === true ? pipelinedScriptsOf(commands, call) : [];
+      if (
+        scripts.some(
+          (each) => !takesScripts || !coordinator.scripts.mayJoinPipeline(each.args, shardIds[0]!, nowMs),
+        )
+      )
+        break;
       const last = calls.at(-1);
       const isAfterPublish = last?.command === publishCommand && command !== publishCommand;
-      if (shardIds[0] !== last?.shardIds[0] || isAfterPublish) roundCount++;
+      const isShared = scripts.length === 0 && roundCount - roundsToScript >= roundsPerTransaction;
+      if ((shardIds[0] !== last?.shardIds[0] || isAfterPublish) && !isShared) roundCount++;
+      if (scripts.length > 0) roundsToScript = roundCount;
       sizeBytes += bytes;
-      calls.push({ command, args, dbIndex, keys, shardIds });
+      calls.push(call);
+      roundCounts.push(roundCount);
     }
-    return { calls, roundCount, sizeBytes };
+    return { calls, roundCounts, sizeBytes, hasScripts: roundsToScript > 0 };
   }
 }

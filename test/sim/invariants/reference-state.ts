@@ -14,7 +14,7 @@ import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import type { Log } from "../../../src/storage/log/log.ts";
 import { LogDamagedError } from "../../../src/storage/errors.ts";
 import { Violation } from "./violation.ts";
-import { readPrepare } from "../../../src/shard-entries/cross-shard/messages.ts";
+import { readCommit, readEnding, readPrepare } from "../../../src/shard-entries/cross-shard/messages.ts";
 import { foundCalls, isScript } from "../../../src/engine/slots/named-keys.ts";
 import { TextReader } from "../../../src/engine/slots/text-lists.ts";
 
@@ -205,7 +205,11 @@ export class ReferenceState {
     if (name !== "raft.commit" && (name !== "raft.finish" || isCommitted !== "1")) return [];
     const calls = this.#pipelined.get(id) ?? [];
     this.#pipelined.delete(id);
-    return calls;
+    const ending =
+      name === "raft.finish"
+        ? readEnding(new TextReader(args, 4))
+        : readCommit(new TextReader(args, 2)).endings.get(this.machine.keyspace.shard?.id ?? "");
+    return calls.slice(0, ending?.triedCount);
   }
 
   #digestIfDue(): void {

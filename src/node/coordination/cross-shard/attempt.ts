@@ -1,5 +1,6 @@
 // Types and functions that all methods of running a plan share.
 
+import type { Task } from "../../../base/task.ts";
 import { type CallOutcome, isTransient, outcomeOfError } from "../../../engine/slots/call-outcome.ts";
 import { errorReply } from "../../../engine/slots/encoded-replies.ts";
 import type { InnerCall } from "../../../engine/transactions/codec.ts";
@@ -22,6 +23,8 @@ export interface Attempt {
   readonly abortAtMs?: number;
   /** The keys on which it gives way to reservations. */
   readonly taken?: LockSet;
+  /** For a pipeline with scripts. Once all shards are locked, it finds how many of its calls each is to run, or why nothing can be committed. */
+  readonly tryParts?: (id: string, atMs: number) => Task<ReadonlyMap<ShardId, number> | "later" | "alone">;
 }
 
 /**

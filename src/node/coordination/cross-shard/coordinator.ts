@@ -111,6 +111,11 @@ export class Coordinator {
     return rulesAt(levelOfAllShards(this.#options.keyspace())).commitsPipelines;
   }
 
+  /** Whether they are known to run scripts in those transactions too. */
+  get takesPipelinedScripts(): boolean {
+    return rulesAt(levelOfAllShards(this.#options.keyspace())).triesPipelines;
+  }
+
   /**
    * The one shard that has all these keys, or all shards for a PUBLISH, which has none. Null if the keys are on several, a slot has no owner,
    * or the PUBLISH has to be relayed behind earlier ones.

@@ -1,6 +1,7 @@
 // Runs a series of pipelined commands of one connection, which go to several shards, as one transaction. The series of all connections
 // that have the same user and protocol, and need no further shard, share a transaction, one at a time, so they do not wait for each other's locks. Series
 // that only read first try a read without locks. What cannot be done this way is handed back, to be sent shard after shard.
+// Series with scripts have transactions of their own, which may commit only their first commands (pipeline-trial.ts).
 
 import { callback, startTask, type Task } from "../../../base/task.ts";
 import { unconditional } from "../../../engine/slots/conditions.ts";
@@ -10,6 +11,7 @@ import type { Step } from "../../../engine/slots/splits.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
 import type { AttemptResult } from "./attempt.ts";
+import { PipelineTrial } from "./pipeline-trial.ts";
 import type { Session, SessionClient } from "./session.ts";
 import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
@@ -28,6 +30,7 @@ export interface Series {
   /** Of all calls. */
   readonly shardIds: readonly ShardId[];
   readonly isWrite: boolean;
+  readonly hasScripts: boolean;
   /** Its share of the most that a batch holds. */
   readonly load: number;
   /** Called in a later turn. */
@@ -44,8 +47,18 @@ const sendingMsMax = 50;
 const preparingShare = 1 / 4;
 const attemptsMax = 3;
 
-/** The encoded replies. If nothing was executed: "refused" if the cause may be one of the commands, "unavailable" if it is a shard. */
-export type BatchResult = readonly string[] | "refused" | "unavailable";
+/** What a transaction has done. */
+export interface Executed {
+  /** The encoded replies of the first calls. The other calls, which only a series with scripts can have, were not executed. */
+  readonly replies: readonly string[];
+  /** Those calls were left only because the transaction had reached its limits. */
+  readonly isFull: boolean;
+  /** For a series with scripts: how long a single call would have taken, by the shortest round trip of the transaction. */
+  readonly roundTripMs: number;
+}
+
+/** If nothing was executed: "refused" if the cause may be one of the commands, "unavailable" if it is a shard. */
+export type BatchResult = Executed | "refused" | "unavailable";
 
 interface Group {
   /** The series that the group began with. */
@@ -96,24 +109,32 @@ export class PipelineBatches {
     const calls = batch.flatMap((series) => series.calls);
     const { plan, replies } = planOf(calls, session.keyspace().shard?.id ?? "");
     const findings = new Findings();
+    const trial = new PipelineTrial(session, calls);
+    const tryParts = batch[0]!.hasScripts ? { tryParts: trial.run.bind(trial) } : {};
+    let readMs = Infinity;
     let result: AttemptResult = "again";
     for (let count = 0; count < attemptsMax && result === "again"; count++) {
       if (count > 0) session.counts.retries++;
       const nowMs = session.clock.monotonicMs();
       const abortAtMs = nowMs + session.config.get("election-timeout") * preparingShare;
-      const attempt = { session, plan, checked: [], untilMs: nowMs + sendingMsMax, abortAtMs };
+      const attempt = { session, plan, checked: [], untilMs: nowMs + sendingMsMax, abortAtMs, ...tryParts };
       const needsLocks = count > 0 || batch[0]!.isWrite;
       result = yield* needsLocks ? new TwoPhaseCommit(attempt, findings).run() : validatedRead(attempt);
+      if (!needsLocks) readMs = session.clock.monotonicMs() - nowMs;
     }
+    const facts = { isFull: trial.isFull, roundTripMs: Math.min(readMs, trial.roundTripMs) };
+    if (result === "alone") return { replies: [], ...facts };
     if (typeof result === "string") return "unavailable";
     const { kind, reply } = result;
-    return replies() ?? (kind === "unknown" ? calls.map(() => reply) : "refused");
+    const all = replies() ?? (kind === "unknown" ? calls.map(() => reply) : null);
+    return all === null ? "refused" : { replies: all.slice(0, trial.callCount), ...facts };
   }
 }
 
 function mayJoin(series: Series, first: Series): boolean {
   if (series.isWrite !== first.isWrite || series.user !== first.user || series.protocol !== first.protocol)
     return false;
+  if (series.hasScripts !== first.hasScripts) return false;
   return series.shardIds.every((shardId) => first.shardIds.includes(shardId));
 }
 
@@ -127,7 +148,11 @@ export function fittingCount(members: readonly { readonly load: number }[]): num
 function answer(batch: readonly Series[], result: BatchResult): void {
   let end = 0;
   for (const { calls, done } of batch)
-    done(typeof result === "string" ? result : result.slice(end, (end += calls.length)));
+    done(
+      typeof result === "string"
+        ? result
+        : { ...result, replies: result.replies.slice(end, (end += calls.length)) },
+    );
 }
 
 /** `replies` gives those of the calls once the plan has run, and null until then. The own shard is the home if it can be, which saves a round trip. */

@@ -13,6 +13,8 @@ import type { ShardId } from "../../../shard-state/slot-table.ts";
 import { ask, askAll, askEveryShard, timeoutAtOf, type Session } from "./session.ts";
 
 const placesMax = 10_000;
+/** A script may need more than its keys only at times, so it gets another chance. */
+const aloneMs = 10_000;
 
 /** Which shards are known to have which scripts, and which scripts have needed undeclared keys. This is a cache of one node, and may be emptied at any time. */
 export class ScriptPlaces {
@@ -21,6 +23,8 @@ export class ScriptPlaces {
   readonly #places = new Set<string>();
   /** Hashes of the text, the SHA-1 or the function name. */
   readonly #withUndeclared = new Set<number>();
+  /** Until when scripts stay out of the transactions of pipelines, on the monotonic clock, by the same hashes. */
+  readonly #aloneUntilMs = new Map<number, number>();
   /** The own shard's state when `#places` was emptied last. SCRIPT FLUSH reaches all shards, so it shows there. */
   #since: { readonly definitions: Definitions; readonly clearCount: number } | null = null;
 
@@ -57,6 +61,22 @@ export class ScriptPlaces {
   mayNeedUndeclared({ args: [, script = "", keyCount], dbIndex }: InnerCall, pins: Pins): boolean {
     if (keyCount === "0" && !isPinned(pins, dbIndex)) return true;
     return this.#withUndeclared.size > 0 && this.#withUndeclared.has(Bun.hash.xxHash32(script));
+  }
+
+  /** The script of this call has not passed its trial in the transaction of a pipeline. */
+  recordAlone([, script = ""]: readonly string[], nowMs: number): void {
+    if (this.#aloneUntilMs.size >= placesMax) this.#aloneUntilMs.clear();
+    this.#aloneUntilMs.set(Bun.hash.xxHash32(script), nowMs + aloneMs);
+  }
+
+  /** Whether the script of this call is likely to pass that trial on the shard. */
+  mayJoinPipeline(args: readonly string[], shardId: ShardId, nowMs: number): boolean {
+    const sha = shaOf(args);
+    if (sha !== null && !this.has(shardId, sha)) return false;
+    return (
+      this.#aloneUntilMs.size === 0 ||
+      (this.#aloneUntilMs.get(Bun.hash.xxHash32(args[1] ?? "")) ?? 0) <= nowMs
+    );
   }
 }
 

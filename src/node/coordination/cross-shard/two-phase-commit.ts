@@ -117,7 +117,10 @@ export class TwoPhaseCommit {
     // The last round may have locks on shards that this one does not need.
     rounds?.release();
     const objection = hasGivenUp ? "contended" : (failure ?? this.#objection());
-    return objection === null ? yield* this.#commit() : this.#end(objection);
+    if (objection !== null) return this.#end(objection);
+    const { tryParts } = this.#attempt;
+    const tried = tryParts === undefined ? null : yield* tryParts(this.#id, this.#findings.clockMs);
+    return typeof tried === "string" ? this.#end(tried) : yield* this.#commit(tried);
   }
 
   /** Null when all shards are prepared. */
@@ -325,12 +328,15 @@ export class TwoPhaseCommit {
     return rounds === null ? "again" : "next";
   }
 
-  *#commit(): Task<AttemptResult> {
+  *#commit(triedCounts: ReadonlyMap<ShardId, number> | null): Task<AttemptResult> {
     const { session, plan } = this.#attempt;
     const probes = new Map(Array.from(this.#prepared, ([shardId, prepared]) => [shardId, prepared.probes]));
     const verdict = plan.decide(repliesOf(plan.probes, probes));
     const endings = new Map(
-      Array.from(plan.shares.keys(), (shardId) => [shardId, this.#endingOf(shardId, verdict)]),
+      Array.from(plan.shares.keys(), (shardId) => [
+        shardId,
+        { ...this.#endingOf(shardId, verdict), triedCount: triedCounts?.get(shardId) },
+      ]),
     );
     const args = commitArgs(this.#findings.clockMs, {
       id: this.#id,

@@ -23,6 +23,7 @@ export function* validatedRead(attempt: Attempt): Task<AttemptResult> {
   if (!results.every((result) => result !== null)) return afterRefusal(outcomes[results.indexOf(null)]!);
   if (results.some((result) => result.replies === null))
     return outcomeOf(nilArrayReply(session.requester.reply.protocol));
+  if (results.some(({ replies }, at) => replies!.length < openings[at]!.opening.calls.length)) return "again";
   if (openings.length > 1) {
     const verdicts = yield* askAll(
       session,

@@ -52,6 +52,12 @@ export const crossShard: readonly Mutant[] = [
     find: "this.#isOrdered = this.#options.keepsOrder();",
     replace: "this.#isOrdered = false;",
   }),
+  mutant("pipeline-passes-script", "a shard commits its scripts behind one that another shard has left out", {
+    file: "node/coordination/cross-shard/pipeline-trial.ts",
+    find: "      this.callCount = at;\n",
+    replace:
+      "      this.callCount = at;\n      for (const [id, { count }] of trials) counts.set(id, count);\n",
+  }),
   mutant("rollback-leaves-write", "a key that a script has created stays when the script is rolled back", {
     file: "keyspace/table/restore-keys.ts",
     find: "for (const row of [...keys.order.ascendingAfter(lastSequence)]) remove(keys, row);",

@@ -1,5 +1,7 @@
 // Looks after every step at the committed logs of all shards: a cross-shard transaction that one of them has committed is aborted in none.
 
+import { storedPartOf } from "../../../src/shard-entries/cross-shard/stored-parts.ts";
+import { isReservation } from "../../../src/shard-state/transactions.ts";
 import type { WorldInvariants } from "../invariants/world-invariants.ts";
 import type { StepObserver } from "../world/step-observer.ts";
 
@@ -10,6 +12,9 @@ export class TransactionWatch implements StepObserver {
   /** Whether each transaction was committed, by the first part that has ended. */
   readonly #outcomes = new Map<string, boolean>();
 
+  /** The transactions of pipelines that had scripts. */
+  readonly #scripted = new Set<string>();
+
   constructor(invariants: WorldInvariants) {
     this.#invariants = invariants;
   }
@@ -17,7 +22,9 @@ export class TransactionWatch implements StepObserver {
   get counts(): Record<string, number> {
     const commits = [...this.#outcomes.values()].filter(Boolean).length;
     const aborts = this.#outcomes.size - commits;
-    return this.#outcomes.size === 0 ? {} : { "cross-shard-commit": commits, "cross-shard-abort": aborts };
+    if (this.#outcomes.size === 0) return {};
+    const scripted = [...this.#scripted].filter((id) => this.#outcomes.get(id) === true).length;
+    return { "cross-shard-commit": commits, "cross-shard-abort": aborts, "script-pipeline-commit": scripted };
   }
 
   started(): void {}
@@ -33,6 +40,11 @@ export class TransactionWatch implements StepObserver {
         if ((this.#outcomes.get(id) ?? isCommitted) !== isCommitted)
           throw new Error(`transaction ${id} is committed in one shard and aborted in another`);
         this.#outcomes.set(id, isCommitted);
+      }
+      for (const [id, part] of transactions.prepared) {
+        if (before.includes(id) || isReservation(id)) continue;
+        const { calls, isPipeline } = storedPartOf(id, part, keyspace.level);
+        if (isPipeline && calls.some(({ args }) => /^eval/i.test(args[0]!))) this.#scripted.add(id);
       }
       this.#prepared.set(shardId, [...transactions.prepared.keys()]);
     }

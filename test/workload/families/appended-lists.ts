@@ -14,8 +14,18 @@ const script =
 
 const pipelineMax = 8;
 
-/** Each list is an object. */
-export function appendedLists(keys: readonly string[], random: Random): Family<AppendInput> {
+/** Reads the list ARGV[1], which it does not declare, and appends ARGV[2] to its key. */
+const reachingScript =
+  "local seen = redis.call('LRANGE', ARGV[1], 0, -1) redis.call('RPUSH', KEYS[1], ARGV[2]) return {seen}";
+/** Scripts share a transaction only in a long pipeline. */
+const scriptsMin = 24;
+
+/** Each list is an object. With `pipelinesScripts`, the conversations are long pipelines of scripts with one key each. */
+export function appendedLists(
+  keys: readonly string[],
+  random: Random,
+  pipelinesScripts = false,
+): Family<AppendInput> {
   const someKeys = (): readonly string[] => keys.filter(() => random.below(keys.length) < 2);
   /** Of reads, of writes, or of both. */
   const pipeline = (element: string): readonly Planned<AppendInput>[] => {
@@ -47,6 +57,7 @@ export function appendedLists(keys: readonly string[], random: Random): Family<A
       );
     },
     *converse(_object, element, stepOf) {
+      if (pipelinesScripts) return void (yield scriptPipeline(keys, element, random).map(stepOf));
       if (random.below(3) > 0) return void (yield pipeline(element).map(stepOf));
       const input = { read: someKeys(), appended: random.below(3) === 0 ? [] : someKeys(), element };
       yield [
@@ -56,6 +67,26 @@ export function appendedLists(keys: readonly string[], random: Random): Family<A
         stepOf(planned(["EXEC"], input)),
       ];
     },
+  });
+}
+
+/** Some only read. In the others, a few commands are plain, and a script may use a list that it does not declare. */
+function scriptPipeline(keys: readonly string[], token: string, random: Random): Planned<AppendInput>[] {
+  const anyKey = (): string => keys[random.below(keys.length)]!;
+  const onlyReads = random.below(4) === 0;
+  return Array.from({ length: scriptsMin + random.below(scriptsMin) }, (_, at) => {
+    const [key, element] = [keys[at % keys.length]!, `${token}/${at}`];
+    const draw = onlyReads ? random.below(10) : random.below(60);
+    if (draw === 0) return reading(key);
+    if (draw < 10)
+      return planned(["EVAL_RO", script, "1", key, "1"], { read: [key], appended: [], element: "" });
+    if (draw < 14) return appending(key, element);
+    if (draw < 59)
+      return planned(["EVAL", script, "1", key, "0", element], { read: [], appended: [key], element });
+    // With a text of its own, the node does not know that it has to run alone.
+    const other = anyKey();
+    const args = ["EVAL", `${reachingScript} -- ${element}`, "1", key, other, element];
+    return planned(args, { read: [other], appended: [key], element });
   });
 }
 

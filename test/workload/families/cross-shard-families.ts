@@ -21,6 +21,7 @@ export function crossShardFamilies(chapter: number, random: Random, tags: readon
   return [
     bank(keysOf("account"), random),
     appendedLists(keysOf("appended"), random),
+    appendedLists(keysOf("scripted"), random, true),
     transactions(objects, (object) => keysOf("transaction", object, 3), random),
     strings((object) => keysOf("string", object, 2), random),
     queues(kind, 2, (object) => keyOf("queue", object, 0), random),

@@ -77,6 +77,8 @@ export class Transactions {
   readonly #abandonedIds = new Set<string>();
   /** The prepared parts that were renewed since this node last asked. Not replicated. */
   readonly #renewedIds = new Set<string>();
+  /** For how many clients this node holds a command back because of the locks, while it leads. Not replicated. */
+  waitingCount = 0;
   /** Rises whenever locks are taken, released, or found abandoned. Not replicated. */
   revision = 0;
   /** The replies of ended parts, for a coordinator that asks again. Not replicated. */

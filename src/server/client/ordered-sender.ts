@@ -4,7 +4,7 @@
 //   SET a  SET a2 │ LPUSH b        two rounds
 //   SET a  SET b  SET c  SET a     one transaction
 //
-// A transaction with scripts costs more, and may commit only its first commands. So scripts join only a long series, and only while that saves time.
+// A transaction with scripts costs more, and may commit only its first commands. So scripts join only a longer series (script-threshold.ts).
 
 import type { Clock } from "../../base/clock.ts";
 import { pipelinedKeysOf, pipelinedScriptsOf } from "../../shard-entries/cross-shard/pipelines.ts";
@@ -14,9 +14,9 @@ import {
   batchBytesMax,
   batchCallsMax,
   type BatchResult,
-  type Executed,
   type PipelinedCall,
 } from "../../node/coordination/cross-shard/pipeline-batches.ts";
+import { scriptRoundsMin } from "../../node/coordination/cross-shard/script-threshold.ts";
 import type { Client } from "./client.ts";
 import type { Place } from "./shard-place.ts";
 
@@ -36,8 +36,6 @@ export interface OrderedSenderOptions {
 
 /** As many as a transaction takes. */
 const roundsPerTransaction = 3;
-/** One with scripts takes four, and as many again if it has to wait for another. */
-const roundsPerScriptTransaction = 8;
 /** After a transaction could not run, commands go shard after shard for this long. */
 const pauseMsMin = 250;
 /** And at least so many times as long as a refused one took: it may have fetched all its values from the tier, and the next is nearly the same. */
@@ -67,8 +65,7 @@ export class OrderedSender {
   /** A script that only reads is under way. It may have to be sent again with more keys, and must not see a later write then. */
   #hasOpenRead = false;
   #pausedUntilMs = 0;
-  /** Scripts join only a series that would take so many rounds. It is raised until the end of their pause. */
-  #scriptRoundsMin = roundsPerScriptTransaction;
+  /** Until then, scripts join no transaction. */
   #scriptsPausedUntilMs = 0;
   /** Grows by an eighth with each transaction that succeeds. */
   #callsMax = batchCallsMax;
@@ -114,9 +111,13 @@ export class OrderedSender {
     if (this.unsent.length < 2 || coordinator === null || client.noTouch) return false;
     const startedMs = clock.monotonicMs();
     if (startedMs < this.#pausedUntilMs) return false;
-    if (startedMs >= this.#scriptsPausedUntilMs) this.#scriptRoundsMin = roundsPerScriptTransaction;
-    let series = this.#series(this.#scriptRoundsMin < Infinity && coordinator.takesPipelinedScripts);
-    if (series.hasScripts && series.roundCounts.at(-1)! < this.#scriptRoundsMin) series = this.#series(false);
+    const firstShard = coordinator.shardOfCall(this.unsent[0]!.sent);
+    if (firstShard !== null && this.unsent.every(({ sent }) => coordinator.shardOfCall(sent) === firstShard))
+      return false;
+    const roundsMin = coordinator.pipelines.scriptThreshold.roundsAt(startedMs);
+    const takesScripts = this.unsent.length >= roundsMin && startedMs >= this.#scriptsPausedUntilMs;
+    let series = this.#series(takesScripts && coordinator.takesPipelinedScripts);
+    if (series.hasScripts && series.roundCounts.at(-1)! < roundsMin) series = this.#series(false);
     const { calls, hasScripts, roundCounts, sizeBytes } = series;
     if ((roundCounts.at(-1) ?? 0) < roundsPerTransaction || !coordinator.takesPipelines) return false;
     const places = this.unsent.splice(0, calls.length);
@@ -132,6 +133,8 @@ export class OrderedSender {
       shardIds,
       isWrite,
       hasScripts,
+      roundCount: roundCounts.at(-1)!,
+      submittedMs: startedMs,
       load: Math.max(calls.length / batchCallsMax, sizeBytes / batchBytesMax),
       done: (result) => this.#ended(places, series, result, clock.monotonicMs() - startedMs),
     });
@@ -149,16 +152,10 @@ export class OrderedSender {
       return handedBack();
     }
     this.#callsMax = Math.min(batchCallsMax, this.#callsMax + (this.#callsMax >> 3));
-    if (series.hasScripts && !result.isFull) this.#judge(series, result, tookMs);
+    const isCut = replies.length < places.length && !result.isFull;
+    if (isCut && (series.roundCounts[replies.length - 1] ?? 0) < scriptRoundsMin)
+      this.#scriptsPausedUntilMs = this.#endOfPause(tookMs);
     answered(places.slice(0, replies.length), replies);
-  }
-
-  /** Makes scripts pause if their transaction has taken longer than its commands would have one by one. */
-  #judge({ calls, roundCounts }: PlannedSeries, { replies, roundTripMs }: Executed, tookMs: number): void {
-    if (replies.length > 0 && tookMs <= roundTripMs * roundCounts[replies.length - 1]!) return;
-    // If it was cut short, a longer series would do no better.
-    this.#scriptRoundsMin = replies.length < calls.length ? Infinity : (2 * tookMs) / roundTripMs;
-    this.#scriptsPausedUntilMs = this.#endOfPause(tookMs);
   }
 
   #endOfPause(wastedMs: number): number {

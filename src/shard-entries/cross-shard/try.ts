@@ -3,7 +3,7 @@
 
 import { pipelinedScriptsLevel } from "../../base/version.ts";
 import { dataCommand } from "../../engine/command.ts";
-import { type TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
+import type { TextReader } from "../../engine/slots/text-lists.ts";
 import { errors } from "../../resp/errors.ts";
 import { isReservation } from "../../shard-state/transactions.ts";
 import { requestWriter } from "./messages.ts";
@@ -15,6 +15,8 @@ import { storedPartOf } from "./stored-parts.ts";
 export interface Tried extends Pick<Trial, "stop"> {
   /** How many of the part's calls may be committed. */
   readonly count: number;
+  /** As `Transactions.waitingCount`. Only the leader knows it, and it is used only to choose when to have a transaction. */
+  readonly waitingCount: number;
 }
 
 /** `atMs` is the time of the transaction: the latest of the shards' clocks at PREPARE. */
@@ -24,7 +26,11 @@ export function tryArgs(atMs: number, id: string): readonly string[] {
 
 /** Reads the reply of RAFT.TRY. */
 export function readTried(reader: TextReader): Tried {
-  return { count: reader.number(), stop: trialStops[reader.number(trialStops.length - 1)]! };
+  return {
+    count: reader.number(),
+    waitingCount: reader.number(),
+    stop: trialStops[reader.number(trialStops.length - 1)]!,
+  };
 }
 
 export const tryCommand = dataCommand({
@@ -47,6 +53,11 @@ export const tryCommand = dataCommand({
       part?.isPipeline === true && part.caller.user === caller.user
         ? tryPipeline(context, part, Number(args[1]))
         : { replies: [], stop: "state" };
-    answerTexts(reply, new TextWriter().number(replies.length).number(trialStops.indexOf(stop)).texts);
+    const numbers = [
+      replies.length,
+      keyspace.shard?.transactions.waitingCount ?? 0,
+      trialStops.indexOf(stop),
+    ];
+    answerTexts(reply, numbers.map(String));
   },
 });

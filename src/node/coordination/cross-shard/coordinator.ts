@@ -132,6 +132,13 @@ export class Coordinator {
     return first === "" || others.some((other) => other !== first) ? null : [first!];
   }
 
+  /** The shard of a call whose keys are in one slot; else null. O(1) for a request that has been routed. */
+  shardOfCall(call: SlottedCall): ShardId | null {
+    const { commands, proxy } = this.#options;
+    const slot = slotOfCall(commands, call, proxy.pins);
+    return typeof slot === "number" ? proxy.shardOfSlot(slot) : null;
+  }
+
   /** Whether a call needs several shards, as far as this node knows. */
   spans(call: SlottedCall): boolean {
     const { commands, proxy } = this.#options;

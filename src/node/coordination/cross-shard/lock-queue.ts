@@ -15,7 +15,7 @@ import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { renewCommand } from "../../../shard-entries/cross-shard/decisions.ts";
 import { prepareCommand } from "../../../shard-entries/cross-shard/prepare.ts";
 import { type Footprint, LockSet } from "../../../shard-state/lock-set.ts";
-import type { Request } from "../../../engine/requests/request.ts";
+import type { Request, Requester } from "../../../engine/requests/request.ts";
 import { roundOf, type Transactions } from "../../../shard-state/transactions.ts";
 import type { ShardEnvironment } from "../member.ts";
 import type { LockWaits } from "./status.ts";
@@ -50,6 +50,8 @@ export class LockQueue {
   readonly #waiting = new Map<string, WaitingPrepare>();
   /** The keys of the ordinary commands that are held, and can expect their locks soon. */
   #wanted = new LockSet();
+  /** The senders of those commands. */
+  readonly #waitingClients = new Set<Requester>();
   #hasHeldCommands = false;
   #isOthersTurn = false;
   #seenRevision = 0;
@@ -97,8 +99,10 @@ export class LockQueue {
     if (isPrepare) return this.#holdsPrepare(request, footprint, isLocked);
     if (!isLocked && !this.#givesWay(transactions, request)) return false;
     // A command that waits for an abandoned lock or a reservation must not keep PREPAREs from its keys.
-    if (isLocked && !transactions.abandonedLocks.overlaps(footprint))
+    if (isLocked && !transactions.abandonedLocks.overlaps(footprint)) {
       for (const part of parts) this.#wanted.add(part);
+      transactions.waitingCount = this.#waitingClients.add(request.requester).size;
+    }
     this.#hasHeldCommands = true;
     this.#countWait();
     return true;
@@ -126,6 +130,8 @@ export class LockQueue {
     if (this.#hasHeldCommands) {
       this.#hasHeldCommands = false;
       this.#wanted = new LockSet();
+      this.#waitingClients.clear();
+      if (this.#transactions !== undefined) this.#transactions.waitingCount = 0;
       this.#isOthersTurn = true;
       offerHeld();
       this.#isOthersTurn = false;

@@ -11,6 +11,7 @@ import type { Step } from "../../../engine/slots/splits.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
 import type { AttemptResult } from "./attempt.ts";
+import { ScriptThreshold } from "./script-threshold.ts";
 import { PipelineTrial } from "./pipeline-trial.ts";
 import type { Session, SessionClient } from "./session.ts";
 import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
@@ -31,6 +32,10 @@ export interface Series {
   readonly shardIds: readonly ShardId[];
   readonly isWrite: boolean;
   readonly hasScripts: boolean;
+  /** The round trips that the calls would take without this transaction. */
+  readonly roundCount: number;
+  /** On the monotonic clock. */
+  readonly submittedMs: number;
   /** Its share of the most that a batch holds. */
   readonly load: number;
   /** Called in a later turn. */
@@ -53,8 +58,6 @@ export interface Executed {
   readonly replies: readonly string[];
   /** Those calls were left only because the transaction had reached its limits. */
   readonly isFull: boolean;
-  /** For a series with scripts: how long a single call would have taken, by the shortest round trip of the transaction. */
-  readonly roundTripMs: number;
 }
 
 /** If nothing was executed: "refused" if the cause may be one of the commands, "unavailable" if it is a shard. */
@@ -69,6 +72,7 @@ interface Group {
 
 /** One for each node. */
 export class PipelineBatches {
+  readonly scriptThreshold = new ScriptThreshold();
   readonly #sessionOf: (series: Series) => Session;
   /** Each has a transaction under way. */
   readonly #groups = new Set<Group>();
@@ -122,12 +126,23 @@ export class PipelineBatches {
       result = yield* needsLocks ? new TwoPhaseCommit(attempt, findings).run() : validatedRead(attempt);
       if (!needsLocks) readMs = session.clock.monotonicMs() - nowMs;
     }
-    const facts = { isFull: trial.isFull, roundTripMs: Math.min(readMs, trial.roundTripMs) };
-    if (result === "alone") return { replies: [], ...facts };
+    const { callCount, isFull } = trial;
+    if (result === "alone") return { replies: [], isFull };
     if (typeof result === "string") return "unavailable";
     const { kind, reply } = result;
     const all = replies() ?? (kind === "unknown" ? calls.map(() => reply) : null);
-    return all === null ? "refused" : { replies: all.slice(0, trial.callCount), ...facts };
+    if (all === null) return "refused";
+    if (trial.roundTripMs < Infinity && callCount === calls.length)
+      this.#weigh(batch, Math.min(readMs, trial.roundTripMs), trial.waitingCount);
+    return { replies: all.slice(0, callCount), isFull };
+  }
+
+  /** For series with scripts that have taken locks, and were executed to their end. */
+  #weigh(batch: readonly Series[], roundTripMs: number, waitingCount: number): void {
+    const nowMs = this.#sessionOf(batch[0]!).clock.monotonicMs();
+    const roundCount = batch.reduce((sum, series) => sum + series.roundCount, 0);
+    const tookMs = batch.reduce((sum, { submittedMs }) => sum + nowMs - submittedMs, 0);
+    this.scriptThreshold.record({ roundCount, tookRounds: tookMs / roundTripMs, waitingCount }, nowMs);
   }
 }
 

@@ -19,8 +19,10 @@ export class PipelineTrial {
   callCount: number;
   /** The others are left because a part has reached its limits. */
   isFull = false;
-  /** How long the shards took for the trial. */
+  /** How long the shards took for the trial; Infinity without one. */
   roundTripMs = Infinity;
+  /** The clients that were waiting for the locks then. */
+  waitingCount = 0;
   readonly #session: Session;
   readonly #calls: readonly PipelinedCall[];
 
@@ -44,6 +46,7 @@ export class PipelineTrial {
     const trials = outcomes.map((outcome) => decoded(outcome, readTried));
     if (!trials.every((tried) => tried !== null)) return "later";
     this.roundTripMs = clock.monotonicMs() - startMs;
+    this.waitingCount = trials.reduce((sum, { waitingCount }) => sum + waitingCount, 0);
     const counts = this.#cut(new Map(shardIds.map((shardId, at) => [shardId, trials[at]!])));
     return this.callCount === 0 ? "alone" : counts;
   }

@@ -25,6 +25,7 @@ import { freePorts } from "../support/free-ports.ts";
 import { Place } from "../support/scenario.ts";
 import { until } from "../support/until.ts";
 import { VlotProcess } from "../support/vlot-process.ts";
+import { pipelinesHistory } from "./pipelines-history.ts";
 import { prefixHistory } from "./prefix-history.ts";
 import { isRecorded, writeRecording } from "./recording.ts";
 import { replay } from "./replay.ts";
@@ -55,6 +56,7 @@ await record("rounds-16", () => logsOfHistory(roundsHistory));
 await record("rounds-17", () => logsOfHistory(roundsHistory));
 await record("time-series-16", logOfSeries);
 await record("sketches-16", () => logsOfHistory(sketchesHistory));
+await record("pipelines-18", () => logsOfHistory(pipelinesHistory));
 
 /** `logs` gives the entries of one or more shards. */
 async function record(name, logs) {

@@ -30,6 +30,7 @@ const loads = [
   { name: "SET", clients: 1, length: 16, commands: [set] },
   { name: "SET", clients: 1, length: 1000, commands: [set] },
   { name: "a script", clients: 50, length: 16, commands: [script] },
+  { name: "a script", clients: 1, length: 300, commands: [script] },
 ];
 const ratioMin = 0.5;
 const pipelinesPerClient = 64;

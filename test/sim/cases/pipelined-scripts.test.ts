@@ -18,6 +18,7 @@ const pipelineOf = (count, lineOf) => Array.from({ length: count }, (_, at) => l
 const increments = (count) => pipelineOf(count, (key) => `EVAL "${incr}" 1 ${key}`);
 /** The replies to `count` increments of new keys. */
 const counted = (count) => pipelineOf(count, (_, at) => String(Math.floor(at / 3) + 1));
+const publish = (key, text) => `EVAL "return redis.call('PUBLISH', 'news', ARGV[1])" 1 ${key} ${text}`;
 const around = (...lines) => [...increments(20), ...lines, ...increments(20)];
 
 /** Makes the node wait until the next pipeline has arrived as a whole. */
@@ -177,7 +178,6 @@ test("the messages of scripts arrive once and in their order on all shards", () 
   const world = new StandaloneWorld([1, 1, 1]);
   const subscribers = ["an1", "bn1", "cn1"].map((name) => world.connect(name, "HELLO 3"));
   for (const subscriber of subscribers) subscriber.subscribe("news");
-  const publish = (key, text) => `EVAL "return redis.call('PUBLISH', 'news', ARGV[1])" 1 ${key} ${text}`;
   const lines = [
     ...around(publish("{b}n", 1), publish("{c}n", 2)),
     "PUBLISH news 3",

@@ -147,7 +147,9 @@ export class OrderedSender {
     const replies = typeof result === "string" ? [] : result.replies;
     if (replies.length < places.length) this.unsent = [...places.slice(replies.length), ...this.unsent];
     if (typeof result === "string") {
-      this.#callsMax = Math.max(shortenedCallsMin, places.length >> 2);
+      // A trial limits the work of scripts, and a shorter series would get less for the same wait.
+      if (!series.hasScripts || result === "refused")
+        this.#callsMax = Math.max(shortenedCallsMin, places.length >> 2);
       this.#pausedUntilMs = this.#endOfPause(result === "refused" ? tookMs : 0);
       return handedBack();
     }

@@ -324,6 +324,21 @@ test("a single script passes the locks of a pipeline, unless they are on its has
   expect([sameTag.ask(), pipeline.ask(), world.commitsOf("an1")]).toEqual([["10"], counted(30), 1]);
 });
 
+test("nodes stop using transactions for short pipelines on the same keys, and keep them for long ones", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const names = ["an1", "bn1", "cn1"];
+  const talks = names.map((name) => world.connect(name));
+  const commitsFor = (count) => {
+    const total = () => names.reduce((sum, name) => sum + world.commitsOf(name), 0);
+    const before = total();
+    for (const talk of talks) held(talk).send(...increments(count));
+    for (const talk of talks) talk.ask();
+    return total() - before;
+  };
+  const commits = Array.from({ length: 6 }, () => commitsFor(9));
+  expect([commits[0], commits.at(-1), commitsFor(60)]).toEqual([3, 0, 3]);
+});
+
 test("while a shard has feature level 17, scripts join no transaction", () => {
   const world = new StandaloneWorld([1, 1, 1], { levels: [18, 17, 18] });
   expect([together(world.connect("an1"), increments(30)), world.commitsOf("an1")]).toEqual([counted(30), 0]);

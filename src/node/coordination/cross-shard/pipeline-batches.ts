@@ -128,6 +128,9 @@ export class PipelineBatches {
     }
     const { callCount, isFull } = trial;
     if (result === "alone") return { replies: [], isFull };
+    // It may have waited too long for the locks of other nodes.
+    if (typeof result === "string" && batch[0]!.hasScripts)
+      this.scriptThreshold.raise(session.clock.monotonicMs());
     if (typeof result === "string") return "unavailable";
     const { kind, reply } = result;
     const all = replies() ?? (kind === "unknown" ? calls.map(() => reply) : null);

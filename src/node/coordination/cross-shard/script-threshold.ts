@@ -30,7 +30,11 @@ export class ScriptThreshold {
   }
 
   record({ roundCount, tookRounds, waitingCount }: Balance, nowMs: number): void {
-    if (tookRounds + lockedRounds * waitingCount <= roundCount) return;
+    if (tookRounds + lockedRounds * waitingCount > roundCount) this.raise(nowMs);
+  }
+
+  /** A transaction has cost more than it has saved. */
+  raise(nowMs: number): void {
     this.#rounds = 2 * this.roundsAt(nowMs);
     this.#raisedMs = nowMs;
   }

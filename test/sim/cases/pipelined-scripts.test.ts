@@ -72,11 +72,12 @@ test("300 scripts take a few log entries through a leader, a follower and a gate
   const { leader, machines } = world.shards[0];
   const follower = machines.find((machine) => machine !== leader);
   const forms = [`EVALSHA ${sha1Hex(incr)}`, `EVAL "${incr}"`, "FCALL incr"];
-  world.talk(leader, ...definitions);
+  world.talk(leader, ...definitions, "ACL SETUSER app on >p ~{* +@all -@admin");
   const gateway = world.addGateway();
   for (const target of [leader, follower, gateway])
     for (const form of target === gateway ? forms : forms.slice(0, 1)) {
-      const talk = world.talk(target, "DEL {a}n {b}n {c}n");
+      const talk = world.talk(target, "AUTH app p");
+      talk.ask("DEL {a}n {b}n {c}n");
       const lines = pipelineOf(300, (key) => `${form} 1 ${key}`);
       const [replies, entryCount] = withEntries(world, () => talk.ask(...lines));
       expect(replies).toEqual(counted(300));

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { sha1Hex } from "../../../src/script/script-engine.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
@@ -75,7 +76,7 @@ test("300 scripts take a few log entries through a leader, a follower and a gate
   world.talk(leader, ...definitions, "ACL SETUSER app on >p ~{* +@all -@admin");
   const gateway = world.addGateway();
   for (const target of [leader, follower, gateway])
-    for (const form of target === gateway ? forms : forms.slice(0, 1)) {
+    for (const form of sized({ quick: forms.slice(0, 1), long: forms })) {
       const talk = world.talk(target, "AUTH app p");
       talk.ask("DEL {a}n {b}n {c}n");
       const lines = pipelineOf(300, (key) => `${form} 1 ${key}`);
@@ -124,7 +125,7 @@ test("a script that fails keeps its writes, and the commands behind it run", () 
   expect(expectAsOneServer(lines)).toBe(1);
 });
 
-test("EVALSHA gets NOSCRIPT until an EVAL on any shard has brought the script", () => {
+long(test)("EVALSHA gets NOSCRIPT until an EVAL on any shard has brought the script", () => {
   const text = "return redis.call('INCRBY', KEYS[1], 100)";
   const calls = pipelineOf(12, (key) => `EVALSHA ${sha1Hex(text)} 1 ${key}`);
   expectAsOneServer(around(...calls, `EVAL "${text}" 1 {b}n`, ...calls, "SCRIPT FLUSH", ...calls));
@@ -139,7 +140,7 @@ test("a script that one shard has dropped is copied there again", () => {
   expect(together(talk, lines)).toEqual(counted(30));
 });
 
-test.each([
+const needs = [
   ["a key of its shard", "redis.call('INCR', '{b}other')"],
   ["a key that the pipeline has locked", "redis.call('INCRBY', '{b}n', 100)"],
   ["a key of another shard", "redis.call('INCRBY', '{c}n', 100)"],
@@ -147,12 +148,17 @@ test.each([
   ["another database", "redis.call('SELECT', 1) redis.call('SET', KEYS[1], 100)"],
   ["all keys", "redis.call('SET', KEYS[1], redis.call('DBSIZE'))"],
   ["a millisecond", "for i = 1, 1e6 do end"],
-])("a script that uses %s runs once, in its place", (_, more) => {
-  const script = `EVAL "redis.call('INCR', KEYS[1]) ${more} return 1" 1 {b}own`;
-  expect(expectAsOneServer(around(script), { after: ["MGET {b}own {b}other"] })).toBeGreaterThan(1);
-});
+];
 
-test("a read-only script gets the undeclared key of another shard", () => {
+test.each(sized({ quick: needs.slice(1, 3), long: needs }))(
+  "a script that uses %s runs once, in its place",
+  (_, more) => {
+    const script = `EVAL "redis.call('INCR', KEYS[1]) ${more} return 1" 1 {b}own`;
+    expect(expectAsOneServer(around(script), { after: ["MGET {b}own {b}other"] })).toBeGreaterThan(1);
+  },
+);
+
+long(test)("a read-only script gets the undeclared key of another shard", () => {
   const lines = pipelineOf(
     30,
     (key, at) => `EVAL_RO "${at === 20 ? "return redis.call('GET', '{a}n')" : get}" 1 ${key}`,
@@ -160,7 +166,7 @@ test("a read-only script gets the undeclared key of another shard", () => {
   expectAsOneServer(lines, { first: ["MSET {a}n a {b}n b {c}n c"] });
 });
 
-test("scripts that never pass their trial cost few entries more than without transactions", () => {
+long(test)("scripts that never pass their trial cost few entries more than without transactions", () => {
   const [old, current] = [[17, 17, 17], []].map((levels) => {
     const world = new StandaloneWorld([1, 1, 1], { levels });
     // Each has a text of its own, so that the node cannot know it.
@@ -190,7 +196,7 @@ test("the messages of scripts arrive once and in their order on all shards", () 
     expect(subscriber.takePushes()).toEqual([1, 2, 3, 4].map((text) => `[message, news, ${text}]`));
 });
 
-test("a trial sends no notification", () => {
+long(test)("a trial sends no notification", () => {
   const world = new StandaloneWorld([1, 1, 1], { settings: { "notify-keyspace-events": "KA" } });
   const subscriber = world.connect("bn1", "HELLO 3");
   subscriber.subscribe("__keyspace@0__:{b}n");
@@ -219,7 +225,7 @@ test("a key that expires between the trial and the commit exists for the whole t
   expect([talk.ask()[21], world.commitsOf("an1"), talk.ask("GET {b}lease")]).toEqual(["1", 1, ["(nil)"]]);
 });
 
-test("each script has random numbers of its own, which are those of its trial", () => {
+long(test)("each script has random numbers of its own, which are those of its trial", () => {
   const world = new StandaloneWorld([1, 1, 1]);
   const talk = world.connect("an1");
   const draws = together(
@@ -240,15 +246,18 @@ test("each script has random numbers of its own, which are those of its trial", 
   }
 });
 
-test("each script has its own limit on steps, and a transaction ends when its scripts have done too much", () => {
-  const busy = pipelineOf(40, () => [
-    `EVAL "for i = 1, 180000 do end ${incr}" 1 {b}n`,
-    `EVAL "${incr}" 1 {a}n`,
-  ]);
-  expect(expectAsOneServer(busy)).toBe(2);
-  const endless = `EVAL "redis.call('INCR', KEYS[1]) while true do end" 1 {b}n`;
-  expectAsOneServer(around(endless, endless), { settings: { "script-max-steps": "10000000" } });
-});
+long(test)(
+  "each script has its own limit on steps, and a transaction ends when its scripts have done too much",
+  () => {
+    const busy = pipelineOf(40, () => [
+      `EVAL "for i = 1, 180000 do end ${incr}" 1 {b}n`,
+      `EVAL "${incr}" 1 {a}n`,
+    ]);
+    expect(expectAsOneServer(busy)).toBe(2);
+    const endless = `EVAL "redis.call('INCR', KEYS[1]) while true do end" 1 {b}n`;
+    expectAsOneServer(around(endless, endless), { settings: { "script-max-steps": "10000000" } });
+  },
+);
 
 test("a blocked client is served before the next script", () => {
   const world = new StandaloneWorld([1, 1, 1]);
@@ -277,7 +286,7 @@ test("a script that finds no memory fails alone, also if the pipeline has used i
   ]);
 });
 
-test("a script's call that is denied fails as on one server, and is in ACL LOG once", () => {
+long(test)("a script's call that is denied fails as on one server, and is in ACL LOG once", () => {
   const first = ["ACL SETUSER app on nopass ~* +@all -set", "AUTH app any"];
   const lines = around(`EVAL "redis.call('INCR', KEYS[1]) redis.call('SET', KEYS[1], 0)" 1 {b}n`);
   expect(expectAsOneServer(lines, { first })).toBe(2);
@@ -286,7 +295,7 @@ test("a script's call that is denied fails as on one server, and is in ACL LOG o
   expect(log).toMatch(/^\[\[count, 1, reason, command, context, lua, object, set, /);
 });
 
-test("a tracking client is told of the keys that its scripts have read", () => {
+long(test)("a tracking client is told of the keys that its scripts have read", () => {
   const world = new StandaloneWorld([1, 1, 1]);
   const talk = world.connect("an1", "HELLO 3", "CLIENT TRACKING ON");
   together(
@@ -329,8 +338,8 @@ test("nodes stop using transactions for short pipelines on the same keys, and ke
   const world = new StandaloneWorld([1, 1, 1]);
   const names = ["an1", "bn1", "cn1"];
   const talks = names.map((name) => world.connect(name));
+  const total = () => names.reduce((sum, name) => sum + world.commitsOf(name), 0);
   const commitsFor = (count) => {
-    const total = () => names.reduce((sum, name) => sum + world.commitsOf(name), 0);
     const before = total();
     for (const talk of talks) held(talk).send(...increments(count));
     for (const talk of talks) talk.ask();
@@ -345,24 +354,27 @@ test("while a shard has feature level 17, scripts join no transaction", () => {
   expect([together(world.connect("an1"), increments(30)), world.commitsOf("an1")]).toEqual([counted(30), 0]);
 });
 
-test.each(["locks", "trial", "commit"])("each script runs once if a leader dies after the %s", (step) => {
-  const world = new StandaloneWorld([1, 3, 1], { settings: { standalone: "yes" } });
-  const { leader } = world.shards[1];
-  const keyspace = world.keyspaceOf(leader.name);
-  const { revision } = keyspace;
-  const talk = world.connect("an1");
-  held(talk).send(...increments(30));
-  const hasReached = {
-    locks: () => !keyspace.shard.transactions.locks.isEmpty,
-    trial: () => keyspace.revision > revision,
-    commit: () => world.keyspaceOf("an1").shard.transactions.decisions.size > 0,
-  };
-  world.whole.runUntil(step, hasReached[step]);
-  leader.kill();
-  expect([talk.ask().slice(1), talk.ask("MGET {a}n {b}n {c}n")]).toEqual([counted(30), ["[10, 10, 10]"]]);
-});
+test.each(sized({ quick: ["commit"], long: ["locks", "trial", "commit"] }))(
+  "each script runs once if a leader dies after the %s",
+  (step) => {
+    const world = new StandaloneWorld([1, 3, 1], { settings: { standalone: "yes" } });
+    const { leader } = world.shards[1];
+    const keyspace = world.keyspaceOf(leader.name);
+    const { revision } = keyspace;
+    const talk = world.connect("an1");
+    held(talk).send(...increments(30));
+    const hasReached = {
+      locks: () => !keyspace.shard.transactions.locks.isEmpty,
+      trial: () => keyspace.revision > revision,
+      commit: () => world.keyspaceOf("an1").shard.transactions.decisions.size > 0,
+    };
+    world.whole.runUntil(step, hasReached[step]);
+    leader.kill();
+    expect([talk.ask().slice(1), talk.ask("MGET {a}n {b}n {c}n")]).toEqual([counted(30), ["[10, 10, 10]"]]);
+  },
+);
 
-test("pipelines of scripts go on while a slot migrates", () => {
+long(test)("pipelines of scripts go on while a slot migrates", () => {
   const world = new StandaloneWorld([1, 1, 1]);
   const talk = world.connect("an1");
   const replies = [];

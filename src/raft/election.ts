@@ -6,7 +6,7 @@
 // Two that ask at the same moment would both be told that they could win, and share the votes. So whoever grants a
 // PreVote puts off its own campaign, and of two pre-candidates one gives up for the other (`giveWay`).
 // Stickiness: who has heard from a leader within the minimum election timeout helps nobody else to power, unless that
-// leader itself asked for the election.
+// leader itself asked for the election. A witness serves nobody, so its followers do help a data node, which the witness may not reach.
 
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./roles.ts";
 import type { RaftState } from "./state.ts";
@@ -86,7 +86,7 @@ export function isDisruptive(state: RaftState, request: RequestVote): boolean {
   const { preVote, term, releasedMs } = request;
   if (preVote || term < state.currentTerm) return false;
   if (state.promise.binds(term, state.nowMs, releasedMs)) return true;
-  if (term === state.currentTerm || !state.hearsLeader) return false;
+  if (term === state.currentTerm || !sticksToLeader(state, request)) return false;
   return !(request.leadershipTransfer && state.memberships.isVoter(request.from));
 }
 
@@ -111,8 +111,20 @@ export function handleRequestVote(state: RaftState, request: RequestVote): void 
   });
 }
 
+function sticksToLeader(
+  { hearsLeader, leaderId, memberships, role }: RaftState,
+  { from }: RequestVote,
+): boolean {
+  const isRelief =
+    role !== "leader" &&
+    memberships.isWitness(leaderId) &&
+    memberships.isVoter(from) &&
+    !memberships.isWitness(from);
+  return hearsLeader && !isRelief;
+}
+
 function wouldVote(state: RaftState, request: RequestVote): boolean {
-  const isFree = !state.hearsLeader && !state.promise.binds(request.term, state.nowMs);
+  const isFree = !sticksToLeader(state, request) && !state.promise.binds(request.term, state.nowMs);
   // A witness is to lead only if it has entries that this node lacks.
   const { memberships } = state;
   if (memberships.isWitness(request.from) && !memberships.selfIsWitness && isLogEqual(state, request))

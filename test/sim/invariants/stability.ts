@@ -9,7 +9,8 @@
 //
 // While the leader and its followers in touch are a majority of the voters, no node of the cluster enters a new term,
 // unless the leader has told another to take over, or an administrator has forced an election. Nor does that leader leave
-// office by itself, unless it was removed, or could not commit anything in its term.
+// office by itself, unless it was removed, or could not commit anything in its term. A witness that leads serves nobody, and is
+// rightly deposed by a data node.
 
 import type { NodeId, Term } from "../../../src/raft/types.ts";
 import { Violation } from "./violation.ts";
@@ -65,6 +66,7 @@ export class Stability {
     const endedTerm = this.#newestTerm;
     this.#newestTerm = currentTerm;
     if (this.#ending.has(endedTerm) || leader === undefined || endedTerm !== this.#contactTerm) return;
+    if (leader.member.witness !== null && node.member.witness === null) return;
     this.#checkInTouch(`${node.name} enters term ${currentTerm}`, leader, health, nowMs);
   }
 

@@ -66,8 +66,9 @@ export const leases: readonly Mutant[] = [
     edits: [
       {
         file: "raft/election.ts",
-        find: "const isFree = !state.hearsLeader && !state.promise.binds(request.term, state.nowMs);",
-        replace: "const isFree = !state.hearsLeader;\n  if (isFree) state.promise.leaderElected(Infinity);",
+        find: "const isFree = !sticksToLeader(state, request) && !state.promise.binds(request.term, state.nowMs);",
+        replace:
+          "const isFree = !sticksToLeader(state, request);\n  if (isFree) state.promise.leaderElected(Infinity);",
       },
     ],
   },

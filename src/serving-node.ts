@@ -22,6 +22,7 @@ import { hasFinalRole } from "./raft/types.ts";
 import { Server } from "./server/server.ts";
 import type { NodeServices, ServerOptions } from "./server/server-options.ts";
 import { Shutdown } from "./server/shutdown.ts";
+import { handOverVote } from "./server/vote-handover.ts";
 import type { Security } from "./tls/security.ts";
 
 export interface ServingNodeOptions extends Omit<ClusterNodeOptions, "events"> {
@@ -253,7 +254,7 @@ export class ServingNode {
         now ? hurriedRepliesMs : config.get("leader-wait-timeout") + config.get("election-timeout"),
         done,
       );
-    const leave = (done: () => void): void => leaveIfAsked({ clock, config, logger, node: this.node }, done);
+    const leaving = { clock, config, logger, node: this.node };
     return new Shutdown({
       clock,
       logger,
@@ -266,9 +267,11 @@ export class ServingNode {
       // A node that has left its cluster gets no replies.
       prepare: (done) =>
         this.node.life.prepareShutdown(() =>
-          config.get("leave-on-shutdown") && this.shutdown.isUnderWay
-            ? finishReplies(false, () => leave(done))
-            : done(),
+          handOverVote(leaving, () =>
+            config.get("leave-on-shutdown") && this.shutdown.isUnderWay
+              ? finishReplies(false, () => leaveIfAsked(leaving, done))
+              : done(),
+          ),
         ),
       finishReplies,
       resume: () => replies.cancel(),

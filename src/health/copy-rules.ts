@@ -16,6 +16,8 @@ export interface CopiesView {
   readonly awaitedNodes: readonly AwaitedNode[];
   /** On a witness: the ids of the data voters that lack log entries which it has dropped. */
   readonly droppedForIds: readonly number[];
+  /** On a leader: the ids of the witnesses that have not kept up with the writes lately. */
+  readonly slowWitnessIds: readonly number[];
 }
 
 interface AwaitedNode {
@@ -39,6 +41,7 @@ export function copiesIn(field: (name: string) => string, peers: readonly NamedM
     currentCopies: copies === "" ? null : Number(copies),
     isLeadingWitness: field("raft_is_witness") === "yes" && field("raft_role") === "leader",
     droppedForIds: idsIn("raft_dropped_for_nodes"),
+    slowWitnessIds: idsIn("raft_slow_witnesses"),
     awaitedNodes: idsIn("raft_awaited_nodes").map((id) => {
       const peer = peers.find((each) => each.id === id);
       return { id, address: peer === undefined ? null : formatAddress(peer.address) };
@@ -49,7 +52,7 @@ export function copiesIn(field: (name: string) => string, peers: readonly NamedM
 /** About the nodes of one shard; at most one finding. */
 export function copyProblems(nodes: readonly Member[]): readonly Finding[] {
   const leader = nodes.find(({ role }) => role === "leader");
-  if (leader !== undefined) return onlyCopy(leader, nodes);
+  if (leader !== undefined) return [...onlyCopy(leader, nodes), ...slowWitnesses(leader, nodes)];
   const awaited = awaitedAmong(nodes);
   if (awaited.length > 0) return [dataNodeAwaited(awaited, nodes)];
   const witness = nodes.find(({ isLeadingWitness }) => isLeadingWitness);
@@ -100,11 +103,33 @@ function onlyCopy(leader: Member, nodes: readonly Member[]): readonly Finding[] 
   ];
 }
 
+function slowWitnesses({ slowWitnessIds }: Member, nodes: readonly Member[]): readonly Finding[] {
+  return nodes
+    .filter(({ id }) => id !== null && slowWitnessIds.includes(id))
+    .map(({ address }) => ({
+      severity: "risk",
+      text: `The witness ${address} has not kept up with the writes of the last minute. While a data node is down, every write waits for the witness, so a failover would be slow.`,
+      advice:
+        "Give the witness a link and a disk that carry your writes, or write less. Until a data node fails, writes do not depend on it.",
+      command: "",
+    }));
+}
+
 function dataNodeAwaited(awaited: readonly AwaitedNode[], nodes: readonly Member[]): Finding {
   const text = `Reads and writes fail: the cluster waits for ${namesOf(awaited)}. No reachable data node has the current data, and the witness no longer has the log entries that they lack.`;
   const empty = nodes
     .filter((node) => isEmptyNode(node) && awaited.some(({ address }) => address === node.address))
     .map(({ address }) => address);
+  const running = nodes.filter(
+    ({ id, problem }) => problem === null && awaited.some((each) => each.id === id),
+  );
+  if (running.length > 0)
+    return {
+      severity: "down",
+      text: `${text} ${running.map(({ address }) => address).join(", ")} runs, but has no link to a majority.`,
+      advice: "Restore the network between that node and the others. Do not remove or replace the node.",
+      command: "",
+    };
   if (empty.length === 0)
     return {
       severity: "down",

@@ -7,7 +7,9 @@ import type { Unblocking } from "../commands/waiting/unblock.ts";
 import { isWitness } from "../config/witness-role.ts";
 import type { ExecutionEvents } from "../engine/execution-events.ts";
 import { awaitedNodes } from "./membership/copies.ts";
+import { VoterCount } from "./membership/voter-count.ts";
 import { roleProblem } from "./witness/role-check.ts";
+import { SlowWitnesses } from "./witness/slow-witnesses.ts";
 import { Witness } from "./witness/witness.ts";
 import type { Transport } from "../peer/transport.ts";
 import type { Raft } from "../raft/raft.ts";
@@ -115,6 +117,8 @@ export class ClusterMember {
   readonly limits: LeaderLimits;
   readonly reports: MemberReports;
   readonly progress: ProgressWatch;
+  readonly slowWitnesses: SlowWitnesses;
+  readonly voterCount: VoterCount;
   /** Null on a data node. */
   readonly witness: Witness | null;
   disposition: Disposition = "wait";
@@ -128,6 +132,7 @@ export class ClusterMember {
   readonly relocation: Relocation;
   readonly #gate: EntryGate;
   #members: readonly Member[] = [];
+  #sendsToWitnesses = false;
   readonly #dataLoading: DataLoading;
   readonly #reactions: MemberReactions;
   readonly #roleAnnouncer: RoleAnnouncer;
@@ -144,6 +149,8 @@ export class ClusterMember {
     this.#gate = new EntryGate({ ...options, space: this.space, member: this });
     const fetched = (): void => this.#reactions.fetched();
     this.witness = isWitness(config) ? new Witness({ ...options, member: this, fetched }) : null;
+    this.slowWitnesses = new SlowWitnesses({ ...options, member: this });
+    this.voterCount = new VoterCount({ ...options, member: this });
     this.raft = startRaft(options, room, () =>
       this.witness === null ? this.space.reportedGrowthBytes : Infinity,
     );
@@ -199,8 +206,13 @@ export class ClusterMember {
     this.catchUp = new CatchUp({ ...options, member: this });
     this.readIndexService = new ReadIndexService(this, clock, () => this.sharding.lostShards.isHolding);
     followOptions(config, this.raft, linkOptions);
-    onLinksEncrypted(config, () => this.#stopped || this.transport.closePlainLinks());
-    onLinksEncrypted(config, () => this.#stopped || this.sharding.proxy.links.closePlainLinks());
+    onLinksEncrypted(config, () => this.#closePlainLinks());
+  }
+
+  #closePlainLinks(): void {
+    if (this.#stopped) return;
+    this.transport.closePlainLinks();
+    this.sharding.proxy.links.closePlainLinks();
   }
 
   #newReplica(room: LogRoom): Replica {
@@ -405,7 +417,16 @@ export class ClusterMember {
     if (!this.reports.history.allows(message, message.to)) return;
     if (message.kind === "TimeoutNow") this.#successorId = message.to;
     if (message.kind === "InstallSnapshot") this.exchange.deliver(message);
-    else this.transport.send(message);
+    else if (!this.#isHeldForWitness(message)) this.transport.send(message);
+  }
+
+  #isHeldForWitness(message: Message): boolean {
+    if (message.kind !== "AppendEntries" || message.lastEntryIndex === message.prevLogIndex) return false;
+    return (
+      this.#sendsToWitnesses &&
+      this.memberOf(message.to)?.isWitness === true &&
+      this.slowWitnesses.holds(message)
+    );
   }
 
   /** Under `standalone yes`: the outcomes of open writes are still to be shown by a leader, so no time limit applies to them. */
@@ -511,6 +532,7 @@ export class ClusterMember {
     const { members } = this.raft.membership;
     if (members !== this.#members) {
       this.#members = members;
+      this.#sendsToWitnesses = this.witness === null && members.some(({ isWitness }) => isWitness);
       const problem = roleProblem(this.#options, members);
       if (problem !== null) return this.#options.events.failed(problem);
       // First, as the hello of each link says where this node is.

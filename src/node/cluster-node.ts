@@ -411,6 +411,7 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
       isWitness: this.isWitness,
       currentCopies: member === null ? null : currentCopies(member, this.#options),
       awaitedIds: member === null ? [] : awaitedNodes(member, this.#options).map(({ id }) => id),
+      slowWitnessIds: member?.slowWitnesses.slowIds ?? [],
       droppedForIds: member?.witness?.droppedForIds ?? [],
       joinStatus: this.life.joinStatus,
       loading: this.life.opening?.status ?? status.loading,

@@ -2,7 +2,6 @@
 
 import { awaitedNodes } from "./membership/copies.ts";
 import { RemovalCheck } from "./membership/removal-check.ts";
-import { VoterCount } from "./membership/voter-count.ts";
 import { awaitedText } from "../resp/witness-errors.ts";
 import { CommitAnnouncer } from "./replica/commit-announcer.ts";
 import type { DataLoading } from "./replica/data-loading.ts";
@@ -34,7 +33,6 @@ export class MemberReactions {
   loading: Loading | null = null;
   readonly leaderPriority: LeaderPriority;
   readonly removalCheck: RemovalCheck;
-  readonly #voterCount: VoterCount;
   readonly #member: ClusterMember;
   readonly #options: MemberReactionsOptions;
   readonly #users: UsersInForce;
@@ -56,7 +54,6 @@ export class MemberReactions {
     this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: member.replica });
     this.leaderPriority = new LeaderPriority({ ...options, member });
     this.removalCheck = new RemovalCheck({ ...options, member, removed: () => options.events.removed() });
-    this.#voterCount = new VoterCount({ ...options, member });
     this.#deletedFiles = new DeletedFiles({
       ...options,
       member,
@@ -188,7 +185,7 @@ export class MemberReactions {
     if (this.#undecodable?.isDropped === true) this.#dropValues(this.#undecodable);
     member.ownSettings.poll();
     if (member.witness === null) this.leaderPriority.tick();
-    this.#voterCount.tick();
+    member.voterCount.tick();
     member.compactor.tick();
     member.lending.tick();
     member.exchange.sources.poll();
@@ -211,6 +208,7 @@ export class MemberReactions {
     member.tiering.poll();
     this.#slowDiskHandover.tick();
     this.#lostSubscribers.poll();
+    member.slowWitnesses.tick();
   }
 
   #warnOfAwaited(): void {

@@ -42,6 +42,8 @@ type ShownMember = Pick<
   | "transport"
 >;
 
+const noCopies = { currentCopies: null, awaitedIds: [], slowWitnessIds: [], droppedForIds: [] } as const;
+
 /** `nowMs` is the monotonic clock. */
 export function raftStatusOf(
   { agreement, state, clusterId, leaders }: Pick<RaftStatus, "agreement" | "clusterId" | "leaders" | "state">,
@@ -73,9 +75,7 @@ export function raftStatusOf(
     nodeCount: members.length,
     votingNodeCount: members.filter(({ voting }) => voting).length,
     witnessCount: witnessCountOf(members),
-    currentCopies: null,
-    awaitedIds: [],
-    droppedForIds: [],
+    ...noCopies,
     joinStatus: "",
     peers: member === null ? [] : peersOf(member, nowMs),
     loading: member?.loadingStatus ?? null,

@@ -119,6 +119,8 @@ export interface RaftStatus {
   /** As in membership/copies.ts. */
   readonly currentCopies: number | null;
   readonly awaitedIds: readonly NodeId[];
+  /** As `SlowWitnesses.slowIds`. */
+  readonly slowWitnessIds: readonly NodeId[];
   /** As `Witness.droppedForIds`; empty on a data node. */
   readonly droppedForIds: readonly NodeId[];
   /** Why a node that is looking for its cluster has none yet; "" on any other. */

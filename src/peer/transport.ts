@@ -354,6 +354,11 @@ export class Transport {
       peer.bulk.link?.dropUnsent("the log changed under a half-sent message");
   }
 
+  /** Gives up all entries that are on their way to node `id`. A new link follows by itself. */
+  dropBulkLink(id: NodeId, reason: string): void {
+    this.#members.get(id)?.bulk.link?.breakSoon(reason);
+  }
+
   /** Tells who this node is in its cluster, which is what it goes on saying while it is busy. */
   setStanding(standing: Standing): void {
     this.#standing = standing;

@@ -93,8 +93,13 @@ function changed(before: Membership, change: MembershipChange): Membership | Cha
       "staysLearner" in change || !member.isSpare ? plain : { ...plain, isSpare: member.isSpare };
     const after = change.kind === "remove" ? rest : withLearner(rest, change.by, { ...inherited, ...change });
     if (typeof after === "string") return after;
-    const { members } = after;
-    return members.length > 0 && !members.some((candidate) => candidate.voting) ? "last-voter" : after;
+    // The order decides between voters and spares, so a node that replaces a member takes its position.
+    const members =
+      change.kind === "remove"
+        ? after.members
+        : current.members.with(current.members.indexOf(member), after.members.at(-1)!);
+    const hasVoter = members.some((candidate) => candidate.voting);
+    return members.length > 0 && !hasVoter ? "last-voter" : { ...after, members };
   }
   if (change.kind === "update-address") return withAddress(current, member, change);
   if (member.voting && change.kind !== "demote") return "already-voter";

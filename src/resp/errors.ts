@@ -349,6 +349,7 @@ export const errors = {
   linkNotEncrypted:
     "ERR tls-cluster: this node accepts peer connections only over TLS, with a certificate from a trusted CA",
   nodeSupports: "ERR RAFT.NODE supports ADD / REMOVE / REPLACE / MOVE / PROMOTE / DEMOTE only",
+  handoverPending: "TRYAGAIN a spare is taking over the vote of that node",
   transferTargetNonVoting: "ERR the target node is a non-voting replica: run RAFT.NODE PROMOTE first",
   transferTargetLoading: "LOADING the target node is still loading or applying its data",
   transferTargetInvalid: "ERR invalid target node id",

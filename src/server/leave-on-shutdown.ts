@@ -39,10 +39,14 @@ export function leaveIfAsked({ clock, config, logger, node }: LeavingOptions, do
     const votersMin = Math.max(1, config.get("bootstrap-expect"));
     const own = node.slots().find(({ myself }) => myself);
     const others = node.slots().filter(({ myself }) => !myself);
+    // Only under a leader older than 0.18 is a spare still there to succeed this voter.
     const hasSuccessor = others.some(
       ({ connected, isSpare, isWitness }) => connected && isSpare && isWitness === own?.isWitness,
     );
-    if (others.filter(({ voting }) => voting).length + Number(hasSuccessor) < votersMin) {
+    if (
+      own?.voting !== false &&
+      others.filter(({ voting }) => voting).length + Number(hasSuccessor) < votersMin
+    ) {
       problem = `fewer than ${votersMin} voters would be left`;
       return end(false);
     }

@@ -103,3 +103,9 @@ test("writes that the witness has dropped depend on one disk", async () => {
   );
   expect(finding).not.toContain("witness-log-size");
 });
+
+test("a witness that is slower than the writes is a risk", async () => {
+  expect(await findingsOf([reporting(leaderWith(2), { raft_slow_witnesses: 3 }), well, witness])).toEqual([
+    expect.stringMatching(/^risk \| The witness 10.0.0.1:3 has not kept up .* a failover would be slow/),
+  ]);
+});

@@ -93,6 +93,11 @@ class Machine {
     this.address = `${this.host}:6379`;
   }
 
+  /** What the card `eth0` has received. */
+  get receivedBytes() {
+    return Number(/eth0:\s*(\d+)/.exec(readFileSync(`/proc/${this.net.pid}/net/dev`, "utf8"))[1]);
+  }
+
   /** Starts a server. It listens on port 6379 of `host`, unless `flags` say otherwise. */
   async serve(flags, { name = this.name, executable = vlotExecutable(), env = {} } = {}) {
     const [logPath, unixPath] = ["log", "sock"].map((ending) => join(this.place.folder, `${name}.${ending}`));

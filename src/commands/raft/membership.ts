@@ -81,6 +81,7 @@ const node = localCommand({
     if (error !== null) return reply.error(error);
     if (isWord(word, "remove")) runRemove(context, args);
     else if (isWord(word, "promote") || isWord(word, "demote")) runSetVoting(context, args);
+    else if (isWord(word, "handover")) runHandover(context, args);
     else if (asksForPlace(word, "replace")) runReplace(context, args);
     else reply.error(errors.nodeSupports);
   },
@@ -125,6 +126,13 @@ function runRemove(context: LocalContext, args: readonly string[]): void {
   const id = parseNodeId(args[2] as string, 1);
   if (id === null) return reply.error(errors.nodeIdInvalid);
   context.cluster.membership.administration.removeNode(id, outcomeLater(client));
+}
+
+/** A node that shuts down sends this for itself. */
+function runHandover({ client, cluster: port, reply }: LocalContext, args: readonly string[]): void {
+  const id = args.length === 3 ? parseNodeId(args[2] as string, 1) : null;
+  if (id === null) reply.error(errors.nodeIdInvalid);
+  else port.membership.handOverVote(id, outcomeLater(client));
 }
 
 /** Why a node that asks for itself cannot be a member; `own` is what only nodes tell: their cluster, their feature level. */

@@ -27,6 +27,8 @@ export interface MembershipPort {
   /** Why a node at `address` may not ask for the place of member `id`: that member still answers. Null if it may. */
   claimError(id: number, address: { readonly host: string; readonly port: number }): string | null;
   usedNodeIds(): readonly number[];
+  /** Node `id` is shutting down. `done` gets null if it may exit, because a spare has its vote or none can take it. A follower asks its leader. */
+  handOverVote(id: number, done: (error: string | null) => void): void;
 }
 
 export interface AdministrationPort {

@@ -73,6 +73,7 @@ export function isDataVoter({ isWitness, voting }: Member | PeerStatus): boolean
   return voting && isWitness !== true;
 }
 
-function isInTouch({ heardMs }: PeerStatus, { clock, config }: Environment): boolean {
+/** Whether a follower has answered this leader within an election timeout. */
+export function isInTouch({ heardMs }: PeerStatus, { clock, config }: Environment): boolean {
   return clock.monotonicMs() - heardMs < config.get("election-timeout");
 }

@@ -3,6 +3,8 @@
 //
 //   a voter is dead, and a spare of its role is current    the voter is removed and the spare becomes a learner, which the core promotes
 //   too few voters                                         a current spare becomes a learner
+//   a voter shuts down, and a spare of its role is current the spare becomes a learner, so that there are too many voters next
+//   a current spare is older than a voter of its role      the same; so a node that has restarted gets its vote back
 //   too many voters                                        one becomes a spare
 //   a spare or a learner is dead                           it is removed; it counts for no majority
 //   a non-voting replica is dead                           it is removed once another has joined since its last answer, and is current
@@ -39,6 +41,8 @@ interface Follower extends Member {
   readonly isDead: boolean;
   /** It could vote without slowing the cluster down. */
   readonly isReady: boolean;
+  /** It is shutting down. */
+  readonly isLeaving: boolean;
 }
 
 interface Step {
@@ -51,12 +55,22 @@ interface Step {
 
 /** In election timeouts, whatever `dead-member-timeout` says: a member that misses a few heartbeats is not dead. */
 const deadTimeoutsMin = 2;
+/** For so long after its last request, a node counts as shutting down. */
+const leavingMs = 10_000;
+/** A spare has to be current for so long before it gets its vote back. */
+const steadyMs = 3000;
 
 /** One for each member. */
 export class VoterCount {
   readonly #options: VoterCountOptions;
   /** When this node first saw each member; -Infinity for those that it found at its start, and once one has succeeded another. */
   readonly #joinedMs = new Map<NodeId, number>();
+  /** Until when each node counts as shutting down. */
+  readonly #leavingUntilMs = new Map<NodeId, number>();
+  /** When each spare was last seen not to be ready. */
+  readonly #unreadyMs = new Map<NodeId, number>();
+  /** The voter that is to become a spare once an older member votes again; 0 for none. */
+  #standInId: NodeId = 0;
   #isChanging = false;
   #lastFailure = "";
 
@@ -83,8 +97,64 @@ export class VoterCount {
       replacement(followers) ??
       this.#removal(followers) ??
       promotion(followers, membership, vacancies) ??
-      demotion(followers, membership, config);
+      (voterCountOf(membership) > config.get("voter-count")
+        ? demotion(this.#withSelf(followers), this.#standInId)
+        : null) ??
+      (vacancies === 0 ? (relief(this.#withSelf(followers)) ?? this.#giveBack(followers)) : null);
     if (step !== null) this.#take(step);
+  }
+
+  /** Node `id` is shutting down. Returns whether it may exit: it has no vote, or there is no spare that could take it. */
+  handOver(id: NodeId): boolean {
+    const { clock, config, member } = this.#options;
+    const { commitIndex, membership, membershipIndex } = member.raft;
+    const vacancies = vacancyCount(membership, config);
+    if (vacancies === Infinity) return true;
+    this.#leavingUntilMs.set(id, clock.monotonicMs() + leavingMs);
+    member.wake();
+    this.tick();
+    if (this.#isChanging || membershipIndex > commitIndex || member.disposition !== "serve") return false;
+    const own = membership.members.find((each) => each.id === id);
+    if (own?.voting !== true) return true;
+    const followers = this.#followers();
+    const awaitsLearner = followers.some(
+      ({ isReady, staysLearner, voting }) => isReady && !voting && staysLearner !== true,
+    );
+    const hasSurplus = voterCountOf(membership) > config.get("voter-count");
+    return !awaitsLearner && !hasSurplus && (vacancies < 0 || successorOf(own, followers) === undefined);
+  }
+
+  #giveBack(followers: readonly Follower[]): Step | null {
+    const { clock, member } = this.#options;
+    const { members } = member.raft.membership;
+    const nowMs = clock.monotonicMs();
+    this.#standInId = 0;
+    for (const spare of followers.filter(({ isSpare }) => isSpare)) {
+      if (!spare.isReady) this.#unreadyMs.set(spare.id, nowMs);
+      const newest = members.findLastIndex(
+        ({ isWitness, voting }) => voting && isWitness === spare.isWitness,
+      );
+      if (!spare.isReady || newest < members.findIndex(({ id }) => id === spare.id)) continue;
+      member.wake();
+      if (nowMs - (this.#unreadyMs.get(spare.id) ?? -Infinity) < steadyMs) continue;
+      this.#standInId = members[newest]!.id;
+      const text = `Promoting node ${describeMember(spare)}, which has been a member for longer than node ${describeMember(members[newest]!)}`;
+      return { change: { kind: "allow-promotion", id: spare.id }, text };
+    }
+    return null;
+  }
+
+  /** This node too, if it is to give up its vote. */
+  #withSelf(followers: readonly Follower[]): readonly Follower[] {
+    const { id, membership } = this.#options.member.raft;
+    const own = membership.members.find((each) => each.id === id);
+    const isLeaving = this.#isLeaving(id);
+    if (own === undefined || (!isLeaving && id !== this.#standInId)) return followers;
+    return [{ ...own, silentMs: 0, isDead: false, isReady: true, isLeaving }, ...followers];
+  }
+
+  #isLeaving(id: NodeId): boolean {
+    return this.#options.clock.monotonicMs() < (this.#leavingUntilMs.get(id) ?? 0);
   }
 
   #noticeMembers({ members }: Membership): void {
@@ -104,7 +174,16 @@ export class VoterCount {
       if (peer === undefined) return [];
       const silentMs = clock.monotonicMs() - peer.heardMs;
       const isReady = isCurrent(peer, member, this.#options) && !peer.full && !peer.loading;
-      return [{ ...each, silentMs, isDead: silentMs >= timeoutMs, isReady }];
+      const isLeaving = this.#isLeaving(each.id);
+      return [
+        {
+          ...each,
+          silentMs,
+          isDead: silentMs >= timeoutMs,
+          isReady: isReady && (each.voting || !isLeaving),
+          isLeaving,
+        },
+      ];
     });
   }
 
@@ -144,12 +223,27 @@ export class VoterCount {
 
 function replacement(followers: readonly Follower[]): Step | null {
   for (const dead of followers.filter(({ isDead, voting }) => isDead && voting)) {
-    const spare = followers.find(
-      ({ isReady, isSpare, isWitness }) => isSpare && isReady && isWitness === dead.isWitness,
-    );
+    const spare = successorOf(dead, followers);
     if (spare === undefined) continue;
     const text = `Replacing node ${silence(dead)}, by node ${describeMember(spare)}`;
     return { change: { kind: "succeed", id: dead.id, by: spare.id }, text };
+  }
+  return null;
+}
+
+function successorOf(voter: Member, followers: readonly Follower[]): Follower | undefined {
+  return followers.find(
+    ({ isReady, isSpare, isWitness }) => isSpare && isReady && isWitness === voter.isWitness,
+  );
+}
+
+/** The successor votes before the voter goes, so that the majority is the same as without a handover if the successor fails. */
+function relief(members: readonly Follower[]): Step | null {
+  for (const voter of members.filter(({ isLeaving, isReady, voting }) => isLeaving && isReady && voting)) {
+    const spare = successorOf(voter, members);
+    if (spare === undefined) continue;
+    const text = `Promoting node ${describeMember(spare)}, because node ${describeMember(voter)} is shutting down`;
+    return { change: { kind: "allow-promotion", id: spare.id }, text };
   }
   return null;
 }
@@ -164,17 +258,22 @@ function promotion(followers: readonly Follower[], { members }: Membership, vaca
   return { change: { kind: "allow-promotion", id: spare.id }, text };
 }
 
-/** A voter that does not keep up goes first, then a witness, then the newest one. */
-function demotion(followers: readonly Follower[], { members }: Membership, config: Config): Step | null {
-  if (members.filter(({ voting }) => voting).length <= config.get("voter-count")) return null;
+/** A voter that does not keep up goes first, then one that is shutting down, then the stand-in, then a witness, then the newest one. */
+function demotion(followers: readonly Follower[], standInId: NodeId): Step | null {
   const voters = followers.filter(({ voting }) => voting);
   const voter =
     voters.findLast(({ isReady }) => !isReady) ??
+    voters.findLast(({ isLeaving }) => isLeaving) ??
+    voters.find(({ id }) => id === standInId) ??
     voters.findLast(({ isWitness }) => isWitness) ??
     voters.at(-1);
   if (voter === undefined) return null;
   const text = `Making node ${describeMember(voter)} a spare, because there are more voters than voter-count`;
   return { change: { kind: "demote", id: voter.id, isSpare: true }, text };
+}
+
+function voterCountOf({ members }: Membership): number {
+  return members.filter(({ voting }) => voting).length;
 }
 
 function isReplica({ isSpare, staysLearner }: Member): boolean {

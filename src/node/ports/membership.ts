@@ -11,7 +11,9 @@ import { askLeader, type CallingNode } from "../requests/node-call.ts";
 import type { Done } from "../../engine/requests/request.ts";
 import type { MemberSource } from "./member-source.ts";
 
-type Source = MemberSource<"administration" | "id" | "leader" | "level" | "members" | "raft" | "transport"> &
+type Source = MemberSource<
+  "administration" | "id" | "leader" | "level" | "members" | "raft" | "transport" | "voterCount"
+> &
   Pick<NodeLife, "leave">;
 
 /** Only `leave` and `usedNodeIds` may be called on a node without a cluster. */
@@ -34,6 +36,12 @@ export class NodeMembership implements MembershipPort {
       else askLeader(this.#caller, leader, ["RAFT.NODE", "REMOVE", String(id)], removed);
     };
     this.#source.leave(remove, done);
+  }
+
+  handOverVote(id: number, done: Done): void {
+    const { leader, raft, voterCount } = this.#source.wakeMember();
+    if (raft.role !== "leader") askLeader(this.#caller, leader, ["RAFT.NODE", "HANDOVER", String(id)], done);
+    else done(voterCount.handOver(id) ? null : errors.handoverPending);
   }
 
   levelError(level: number): string | null {

@@ -36,6 +36,7 @@ export interface ExchangingMember {
   readonly transport: Transport;
   readonly compactor: Compactor;
   readonly tiering: Tiering;
+  readonly slowWitnesses: { readonly skippedIndex: LogIndex };
   readonly space: Pick<DiskSpace, "fit" | "require">;
 }
 

@@ -10,7 +10,7 @@ import type { Replica } from "../replica/replica.ts";
 export function headOfState(
   replica: Replica,
   files: NodeFiles,
-  machine: Replica["stateMachine"] = replica.stateMachine,
+  machine: Pick<Replica["stateMachine"], "appliedIndex" | "stampMs"> = replica.stateMachine,
 ): SnapshotHead | null {
   const { appliedIndex: index, stampMs } = machine;
   const crc = replica.log.soundCrcAt(index);

@@ -1,6 +1,6 @@
 // What a leader sends to a follower whose next entry has left its log. It asks the follower for its revision, and writes the difference between
 // that and its own state (keyspace/snapshots/difference.ts). It sends the whole snapshot in force if the follower has no data, if the
-// difference is nearly as large, or if the follower could not use the last one. A witness gets only that snapshot's place in the log.
+// difference is nearly as large, or if the follower could not use the last one. A witness gets only a place in the log.
 
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -45,6 +45,7 @@ export interface SnapshotSourcesOptions extends CallingNode {
     readonly raft: Raft;
     readonly replica: Replica;
     readonly tiering: Tiering;
+    readonly slowWitnesses: { readonly skippedIndex: LogIndex };
     readonly transport: Pick<Transport, "addressOf">;
   };
   /** The source for that follower is ready to be taken. */
@@ -146,9 +147,16 @@ export class SnapshotSources {
   }
 
   *#withoutData(preparation: Preparation): Task<SnapshotSource | null> {
-    const { newest } = this.#options.files.snapshots;
-    if (newest === null) return null;
-    const { membership, owner, point } = newest;
+    const { files, member } = this.#options;
+    const { newest } = files.snapshots;
+    const { log } = member.replica;
+    const appliedIndex = Math.min(member.slowWitnesses.skippedIndex, log.lastIndex);
+    const isLater = appliedIndex >= log.firstIndex && appliedIndex > (newest?.point.index ?? 0);
+    const head = isLater
+      ? headOfState(member.replica, files, { appliedIndex, stampMs: log.row.pointAt(appliedIndex).stampMs })
+      : newest;
+    if (head === null) return null;
+    const { membership, owner, point } = head;
     const keyspace = new Keyspace(databaseCount);
     preparation.index = point.index;
     const source = yield* this.#written(

@@ -56,7 +56,8 @@ export class Witness {
   #wantedIndex: LogIndex = 0;
   #askedId = 0;
   #nextFetchMs = 0;
-  #behindSinceMs = Infinity;
+  /** Where the log began when a data voter was first seen to lack entries before that, and since when. */
+  #behind: { readonly firstIndex: LogIndex; readonly sinceMs: number } | null = null;
   #isFetching = false;
   #isStopped = false;
 
@@ -100,12 +101,15 @@ export class Witness {
 
   #noticeDrops(): void {
     const { clock, files, logger, member } = this.#options;
+    // A witness that skips entries is always ahead of the last reports, so they are compared with an earlier start of its log.
+    const firstIndex = Math.min(this.#behind?.firstIndex ?? Infinity, files.log.firstIndex);
     const behind = member.members.filter((each) => {
       const index = member.reports.history.securedIndexOf(each.id);
-      return isDataVoter(each) && index > 0 && index + 1 < files.log.firstIndex;
+      return isDataVoter(each) && index > 0 && index + 1 < firstIndex;
     });
-    this.#behindSinceMs = behind.length === 0 ? Infinity : Math.min(this.#behindSinceMs, clock.monotonicMs());
-    const known = clock.monotonicMs() - this.#behindSinceMs >= reportDelayMs ? behind : [];
+    const nowMs = clock.monotonicMs();
+    this.#behind = behind.length === 0 ? null : (this.#behind ?? { firstIndex, sinceMs: nowMs });
+    const known = this.#behind !== null && nowMs - this.#behind.sinceMs >= reportDelayMs ? behind : [];
     for (const node of known.filter(({ id }) => !this.droppedForIds.includes(id)))
       logger.warning(
         `This witness no longer has all entries that node ${node.id} at ${formatAddress(node)} lacks, because of witness-log-size or its disk space. ` +

@@ -86,11 +86,13 @@ function copyFields({
   awaitedIds,
   currentCopies,
   droppedForIds,
+  slowWitnessIds,
   witnessCount,
 }: RaftStatus): readonly Field[] {
   const fields: Field[] = [["raft_num_witnesses", witnessCount]];
   if (currentCopies !== null) fields.push(["raft_current_copies", currentCopies]);
   if (awaitedIds.length > 0) fields.push(["raft_awaited_nodes", awaitedIds.join(",")]);
+  if (slowWitnessIds.length > 0) fields.push(["raft_slow_witnesses", slowWitnessIds.join(",")]);
   if (droppedForIds.length > 0) fields.push(["raft_dropped_for_nodes", droppedForIds.join(",")]);
   return fields;
 }

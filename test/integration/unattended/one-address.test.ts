@@ -153,3 +153,19 @@ long(scenario)("three empty nodes beside a running cluster join it", async (plac
   await untilOneCluster([...first, ...later]);
   for (const node of later) await until("the key", async () => (await node.ask("GET", "key")) === "value");
 });
+
+for (const leaves of ["yes", "no"])
+  long(scenario)(`two voters get SIGTERM together, with leave-on-shutdown ${leaves}`, async (place) => {
+    const group = new Group(place);
+    const nodes = await Promise.all([1, 2, 3, 4, 5].map(() => group.start(["--leave-on-shutdown", leaves])));
+    const voters = await untilOneCluster(nodes);
+    const leader = await untilVoters(voters);
+    const leaving = [leader, voters.find((node) => node !== leader)];
+    const staying = nodes.filter((node) => !leaving.includes(node));
+    expect(await leader.ask("INCR", "key")).toBe(1);
+    for (const node of staying) await until("the key", async () => (await node.ask("GET", "key")) === "1");
+    await Promise.all(leaving.map((node) => node.stop()));
+    expect(await Promise.all(staying.map((node) => node.ask("INCR", "key")))).toContain(4);
+    expect(await fieldOfAll(staying, "is_voting")).toEqual(["yes", "yes", "yes"]);
+    expect(await staying[0].field("num_nodes")).toBe(leaves === "yes" ? "3" : "5");
+  });

@@ -122,3 +122,70 @@ test("a removed node that knows none of the members learns of its removal throug
   world.runUntil("n3 has left", () => world.machine("n3").hasLeft);
   expect(world.leader.process.node.currentTerm).toBe(term);
 });
+
+/** Sends SIGTERM to the machines at one moment, and returns how long they take to exit. */
+function terminate(world, names) {
+  const machines = names.map((name) => world.machine(name));
+  const startMs = world.time.nowMs;
+  for (const { process } of machines) process.terminate();
+  world.runUntil("they have exited", () => machines.every(({ isRunning }) => !isRunning), 30_000);
+  return world.time.nowMs - startMs;
+}
+
+describe.each(["yes", "no"])("with leave-on-shutdown %s", (leaves) => {
+  const settings = { "leave-on-shutdown": leaves, "dead-member-timeout": "0" };
+  const left = (names) => (leaves === "yes" ? [] : names.map((name) => `${name}:spare`));
+
+  test.each([
+    [["n1", "n2"], ["n3"]],
+    [["n2", "n3"], ["n1"]],
+  ])("the voters %p shut down together, and each hands its vote to a spare", (names, staying) => {
+    const world = formed(5, {}, settings);
+    world.run(1000);
+    expect(terminate(world, names)).toBeLessThan(3000);
+    expectMembers(world, [...[...left(names), ...staying].toSorted(), "n4", "n5"].join(" "));
+    world.expectCall(world.leader.name, ["INCR", "k"], /^1$/);
+  });
+
+  test("a spare that shuts down with a voter does not get its vote", () => {
+    const world = formed(5, {}, settings);
+    world.run(1000);
+    terminate(world, ["n4", "n2"]);
+    expectMembers(world, ["n1", ...left(["n2"]), "n3", ...left(["n4"]), "n5"].join(" "));
+  });
+});
+
+test.each(["n1", "n2"])("%s gets its vote back after a restart, and the witness keeps its own", (name) => {
+  const world = formed(4, { n3: witness }, { "dead-member-timeout": "0" });
+  world.run(1000);
+  terminate(world, [name]);
+  expect(membersOf(world)).toBe("n1 n2 n3 n4".replace(name, `${name}:spare`));
+  world.machine(name).start();
+  expectMembers(world, "n1 n2 n3 n4:spare");
+});
+
+test("a voter that returns with an empty disk keeps its position before the spare", () => {
+  const world = formed(4, {}, { "dead-member-timeout": "0" });
+  world.machine("n2").kill();
+  world.machine("n2").wipe();
+  join(world, world.machine("n2"));
+  expectMembers(world, "n1 n2 n3 n4:spare");
+});
+
+test("a cluster with spares that is stopped as a whole starts again with all writes", () => {
+  const world = formed(5, {}, { "dead-member-timeout": "0" });
+  world.expectCall("n1", ["INCR", "k"], /^1$/);
+  world.run(1000);
+  expect(terminate(world, ["n1", "n2", "n3", "n4", "n5"])).toBeLessThan(5000);
+  world.settle();
+  world.expectCall(world.leader.name, ["INCR", "k"], /^2$/);
+  expect(membersOf(world).match(/:spare/g)).toHaveLength(2);
+});
+
+test("a voter does not wait for a spare that is down, or for one of another role", () => {
+  const world = formed(5, { n5: witness }, { "dead-member-timeout": "0" });
+  world.machine("n4").kill();
+  world.run(2000);
+  expect(terminate(world, ["n2"])).toBeLessThan(500);
+  expectMembers(world, "n1 n2 n3 n4:spare n5:spare");
+});

@@ -7,6 +7,7 @@ import { runWitnessSeed } from "../history.ts";
 import { runReplacementSeed, runWitnessMachineSeed } from "../machines/machine-history.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import { commandsWithPlantedSet, PlantedFailure } from "../world/planted-command.ts";
+import { usualNetwork } from "../world/virtual-network.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { checkpointSettings, overwrite, save } from "./checkpoint-world.ts";
 import { corruptReply, flipMarks, mark } from "./corruption-world.ts";
@@ -161,4 +162,48 @@ test.each(["n1", "n2"])("a value that is corrupt on %s comes from the other data
 
 test("a value that is corrupt on both data nodes is lost, and the cluster continues", () => {
   expect(appendToCorrupt(["n1", "n2"])).toEqual([corruptReply("k"), corruptReply("k")]);
+});
+
+test("a witness that leads steps down for the data node with all writes, which it cannot reach", () => {
+  const world = failWithBacklog(20);
+  world.runUntil("the witness leads", () => world.machine("n3").process.node.raftStatus().role === "leader");
+  world.network.cut("n1", "n3");
+  world.network.cut("n3", "n1");
+  world.machine("n1").start();
+  world.runUntil("n1 serves", () => world.machine("n1").process.node.disposition === "serve", 5000);
+  expect(ask(world, "n1", "STRLEN k")).toEqual(["160000"]);
+});
+
+/** Writes `megabytes` beside a witness that has 4 Mbit/s. */
+function outrunWitness(megabytes) {
+  const world = witnessWorld();
+  world.network.character = { ...usualNetwork, pipeBytes: 4 * 1024 * 1024 };
+  for (const name of ["n1", "n2"]) world.network.throttle(name, "n3", 4);
+  for (let left = megabytes * 10; left > 0; left--) {
+    world.call("n1", ["SET", `k${left % 4}`, "x".repeat(100_000)]);
+    world.call("n1", ["INCR", "count"]);
+  }
+  world.run(1000);
+  return world;
+}
+
+test.each([
+  ["n2", "n1"],
+  ["n1", "n2"],
+])("a slow witness skips what both data nodes have, so the loss of %s is a short pause", (lost, name) => {
+  const world = outrunWitness(8);
+  const witnessId = world.machine("n3").process.node.nodeId;
+  expect(world.machine("n1").process.node.raftStatus().slowWitnessIds).toEqual([witnessId]);
+  world.machine(lost).cutPower();
+  const startMs = world.time.nowMs;
+  world.runUntil("a write", () => ask(world, name, "INCR count")[0] === "81");
+  expect(world.time.nowMs - startMs).toBeLessThan(2500);
+});
+
+test("a witness that has kept up for a minute is no longer reported as slow", () => {
+  const world = outrunWitness(2);
+  const slowCount = () => world.machine("n1").process.node.raftStatus().slowWitnessIds.length;
+  expect(slowCount()).toBe(1);
+  world.run(61_000);
+  expect(slowCount()).toBe(0);
 });

@@ -18,6 +18,7 @@ const runs = {
   corruption: ["--corruption", "--seeds", "18"],
   gateways: ["--gateways", "--seeds", "30"],
   liveness: ["--liveness", "--seeds", "16"],
+  "machine-liveness": ["--liveness", "--machines", "--seeds", "10"],
 };
 
 /** Those that one of the first seeds finds. `npm run sim -- --mutants` hunts all. */
@@ -83,6 +84,8 @@ const plantedBugs = [
   "witness-does-not-relay",
   "witness-acknowledges-unstored",
   "witness-drops-early",
+  "witness-stays-leader",
+  "voter-exits-with-vote",
   "replacement-in-one-entry",
 ];
 const seedsPerBugMax = 200;

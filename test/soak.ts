@@ -24,6 +24,7 @@ const commands = {
   shards: [simulate, "--shards", "--from", seed, "--seeds", "300"],
   gateways: [simulate, "--gateways", "--from", seed, "--seeds", "150"],
   liveness: [simulate, "--liveness", "--from", seed, "--seeds", "150"],
+  "liveness on machines": [simulate, "--liveness", "--machines", "--from", seed, "--seeds", "150"],
   "planted bugs": [simulate, "--mutants"],
 };
 

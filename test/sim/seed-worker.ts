@@ -8,6 +8,7 @@ import { runRandomMerges } from "../shard-state/random-merges.ts";
 import { resultWithout, runSeed, runWitnessSeed, type SeedResult } from "./history.ts";
 import { runMachineSeed, runReplacementSeed, runWitnessMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
+import { runMemberLivenessSeed } from "./lasting/member-history.ts";
 import { runLivenessSeed } from "./lasting/liveness-history.ts";
 import { runGatewaySeed } from "./gateways/gateway-history.ts";
 import { runCorruptionSeed } from "./corruption-history.ts";
@@ -27,6 +28,7 @@ export type HistoryKind =
   | "corruption"
   | "gateways"
   | "liveness"
+  | "memberLiveness"
   | "logs"
   | "shardedClusters";
 
@@ -43,6 +45,7 @@ const runs: Readonly<
   corruption: runCorruptionSeed,
   gateways: runGatewaySeed,
   liveness: runLivenessSeed,
+  memberLiveness: runMemberLivenessSeed,
   logs: (seed) => runBare(seed, runRandomMoves),
   shardedClusters: (seed) => runBare(seed, runRandomMerges),
 };

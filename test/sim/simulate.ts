@@ -13,7 +13,8 @@
 // `--replacements` runs histories in which `voter-count` replaces machines that are destroyed or partitioned.
 // `--corruption` runs clusters of one or two nodes with corrupt values.
 // `--gateways` runs histories whose clients connect to gateways, and must not notice the faults of servers.
-// `--liveness` never repairs its faults, and requires progress from a majority whose members reach each other.
+// `--liveness` never repairs its faults, and requires progress from a majority whose members reach each other. With `--machines`, the
+// cluster has spares, and its machines are rebooted, stopped, wiped, restored and replaced before that.
 // `--beyond` adds faults that are beyond what is promised (fault-kinds.ts). `--jobs` is the number of processes, by default one a core; `--lines` how much text of a failing history to print.
 // Exit status 1 when a seed failed, or when there were faults that never struck.
 
@@ -21,6 +22,7 @@ import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { agedCounters } from "./aged-cluster.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
+import { runMemberLivenessSeed } from "./lasting/member-history.ts";
 import { runLivenessSeed } from "./lasting/liveness-history.ts";
 import { runGatewaySeed } from "./gateways/gateway-history.ts";
 import { runSeed, runWitnessSeed } from "./history.ts";
@@ -64,7 +66,8 @@ const withWitness = values.machines ? "witnessMachines" : "witnesses";
 const withoutWitness = values.machines ? "machines" : values.corruption ? "corruption" : "cluster";
 const oneCluster = values.replacements ? "replacements" : values.witnesses ? withWitness : withoutWitness;
 const withoutGateways = values["cross-shard"] ? "crossShard" : values.shards ? "shards" : oneCluster;
-const histories = values.liveness ? "liveness" : values.gateways ? "gateways" : withoutGateways;
+const lasting = values.machines ? "memberLiveness" : "liveness";
+const histories = values.liveness ? lasting : values.gateways ? "gateways" : withoutGateways;
 const flags = {
   cluster: "",
   machines: " --machines",
@@ -74,6 +77,7 @@ const flags = {
   corruption: " --corruption",
   gateways: " --gateways",
   liveness: " --liveness",
+  memberLiveness: " --liveness --machines",
   shards: " --shards",
   crossShard: " --cross-shard",
 }[histories];
@@ -100,6 +104,7 @@ async function simulateOne(only: number): Promise<number> {
     corruption: runCorruptionSeed,
     gateways: runGatewaySeed,
     liveness: runLivenessSeed,
+    memberLiveness: runMemberLivenessSeed,
     shards: runShardedSeed,
     crossShard: runCrossShardSeed,
   }[histories];

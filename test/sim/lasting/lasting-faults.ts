@@ -4,44 +4,60 @@
 import type { Random } from "../../../src/base/random.ts";
 import type { GatewayWorld } from "../gateways/gateway-world.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
-import type { VirtualWorld } from "../world/virtual-world.ts";
 
 /** The range of the rates of slow links. */
 export const megabits = { min: 3, max: 8 } as const;
 
 const nodeFaults = ["kill", "power-cut", "freeze", "isolate", "isolate", "cut-some", "hide", "hide"] as const;
 
+export interface LastingFaultsOptions {
+  readonly random: Random;
+  /** Faults by kind, to which these are added. */
+  readonly counts: Record<string, number>;
+  /** The core has no witness. */
+  readonly hasDataCore?: boolean;
+}
+
 export class LastingFaults {
   readonly core: readonly VirtualMachine[];
   /** Nodes that do not run, or are frozen. */
   readonly stopped = new Set<VirtualMachine>();
   readonly #world: GatewayWorld;
-  readonly #shard: VirtualWorld;
+  readonly #voters: readonly VirtualMachine[];
   readonly #random: Random;
   readonly #counts: Record<string, number>;
 
-  constructor(world: GatewayWorld, shard: VirtualWorld, random: Random, counts: Record<string, number>) {
+  constructor(
+    world: GatewayWorld,
+    voters: readonly VirtualMachine[],
+    { counts, hasDataCore, random }: LastingFaultsOptions,
+  ) {
     this.#world = world;
-    this.#shard = shard;
+    this.#voters = voters;
     this.#random = random;
     this.#counts = counts;
-    const core = [...shard.machines];
-    if (random.below(3) > 0) core.splice(core.indexOf(shard.leader!), 1);
-    while (core.length > (shard.machines.length >> 1) + 1) core.splice(random.below(core.length), 1);
+    const size = (voters.length >> 1) + 1;
+    const core = voters.filter(({ isWitness }) => !isWitness || hasDataCore !== true);
+    if (core.length > size && random.below(3) > 0)
+      core.splice(
+        core.findIndex(({ process }) => process!.node.leading),
+        1,
+      );
+    while (core.length > size) core.splice(random.below(core.length), 1);
     this.core = core;
   }
 
   /** The faults to strike, one after the other. */
   draw(): (() => void)[] {
-    const outside = this.#shard.machines.filter((machine) => !this.core.includes(machine));
+    const outside = this.#voters.filter((machine) => !this.core.includes(machine));
     const faults = outside.flatMap((machine) => (this.#random.below(6) === 0 ? [] : this.#faultOf(machine)));
     for (const gateway of this.#world.gateways) {
       for (const machine of outside)
         if (this.#random.below(3) === 0) faults.push(() => this.#cut(gateway, machine));
-      if (this.#random.below(2) === 0) faults.push(() => this.#throttle(gateway, this.#shard.machines));
+      if (this.#random.below(2) === 0) faults.push(() => this.#throttle(gateway, this.#voters));
     }
     if (this.#random.below(3) === 0)
-      faults.push(() => this.#throttle(this.#pick(this.#shard.machines), this.#shard.machines));
+      faults.push(() => this.#throttle(this.#pick(this.#voters), this.#voters));
     return faults;
   }
 
@@ -54,7 +70,7 @@ export class LastingFaults {
 
   #faultOf(victim: VirtualMachine): () => void {
     const kind = this.#pick(nodeFaults);
-    const peers = this.#shard.machines.filter((other) => other !== victim);
+    const peers = this.#voters.filter((other) => other !== victim);
     return () => {
       this.#record(victim.name, kind);
       if (kind === "hide") return this.#hide(victim, peers);

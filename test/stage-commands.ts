@@ -19,8 +19,8 @@ function roomInMemory(): boolean {
   const tmpfs = 0x01021994;
   const neededBytes = 4 * 2 ** 30;
   try {
-    const { type, bavail, bsize } = statfsSync("/dev/shm");
-    return type === tmpfs && bavail * bsize >= neededBytes;
+    const { type, bavail, frsize } = statfsSync("/dev/shm");
+    return type === tmpfs && bavail * frsize >= neededBytes;
   } catch {
     return false;
   }

@@ -1,5 +1,14 @@
 // The calls that each platform implements. Other modules get them from platform.ts.
 
+/** A file system. All counts are of blocks. */
+export interface Volume {
+  readonly blockBytes: number;
+  readonly blockCount: number;
+  readonly freeCount: number;
+  /** The free blocks that are not reserved for root. */
+  readonly availableCount: number;
+}
+
 /** Files and their durability. Errors are thrown, or passed to `done`, in the form of `node:fs`. */
 export interface FileCalls {
   /** Makes the contents and size of a file survive a power failure. */
@@ -20,6 +29,8 @@ export interface FileCalls {
   readonly readCached: (fd: number, into: Uint8Array, offset: number) => boolean;
   /** Whether an append would first have to read the file's last page; if so, starts that read. False if unknown. */
   readonly fetchEndOf: (fd: number) => boolean;
+  /** The file system that has `path`. */
+  readonly volumeAt: (path: string) => Volume;
 }
 
 export interface DescriptorCalls {

@@ -3,6 +3,7 @@
 import { fsync, fsyncSync } from "node:fs";
 import { uptime } from "node:os";
 import type { Platform } from "./calls.ts";
+import { volumeAt } from "./volume.ts";
 import * as posix from "./posix.ts";
 
 const nothing = (): void => undefined;
@@ -20,6 +21,7 @@ export const portable: Platform = {
   dropFromCache: nothing,
   readCached: no,
   fetchEndOf: no,
+  volumeAt,
 
   duplicate: posix.duplicate,
   duplicateTo: posix.duplicateTo,

@@ -9,6 +9,7 @@ import { darwin, fullSyncs } from "../../src/platform/darwin.ts";
 import { linux } from "../../src/platform/linux/linux.ts";
 import { wholePagesIn } from "../../src/platform/linux/release-pages.ts";
 import { portable } from "../../src/platform/portable.ts";
+import { volumeOf } from "../../src/platform/volume.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "vlot-platform-"));
 const file = openSync(join(folder, "file"), "w");
@@ -25,10 +26,24 @@ function inBackground(sync: FileCalls["syncAllInBackground"], fd: number): Promi
   });
 }
 
+test("volumeOf() counts in units of frsize, and of bsize only where the system has no frsize", () => {
+  const counts = { blocks: 1000, bfree: 300, bavail: 200 };
+  const volume = { blockBytes: 4096, blockCount: 1000, freeCount: 300, availableCount: 200 };
+  // As on virtiofs.
+  expect(volumeOf({ ...counts, bsize: 1024 * 1024, frsize: 4096 })).toEqual(volume);
+  expect(volumeOf({ ...counts, bsize: 4096, frsize: 0 })).toEqual(volume);
+});
+
 describe.each([
   ["linux", linux],
   ["portable", portable],
 ])("%s", (_, platform) => {
+  test("volumeAt() has the size that df shows", () => {
+    const { blockBytes, blockCount } = platform.volumeAt(folder);
+    const [, line = ""] = Bun.spawnSync(["df", "-Pk", folder]).stdout.toString().split("\n");
+    expect(Math.ceil((blockCount * blockBytes) / 1024)).toBe(Number(line.split(/ +/)[1]));
+  });
+
   test("syncs, and reports a sync that fails", async () => {
     for (const sync of [platform.syncData, platform.syncAll]) {
       sync(file);

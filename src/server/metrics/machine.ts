@@ -1,6 +1,5 @@
 // The facts about a node's machine that affect its performance, which operators would otherwise look up on each machine.
 
-import { statfsSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { platform } from "../../platform/platform.ts";
 
@@ -30,8 +29,8 @@ export const ownMachine: Machine = (directory) => ({
 
 function diskOf(directory: string): MachineFigures["disk"] {
   try {
-    const { blocks, bavail, bsize } = statfsSync(directory);
-    return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
+    const { availableCount, blockBytes, blockCount } = platform.volumeAt(directory);
+    return { totalBytes: blockCount * blockBytes, freeBytes: availableCount * blockBytes };
   } catch (error) {
     if (error instanceof Error && "syscall" in error) return null;
     throw error;

@@ -1,6 +1,6 @@
 // The free space of a real volume, and files that take space without contents. See the methods of `Disk` with the same names.
 
-import { fstatSync, ftruncateSync, statfsSync, statSync } from "node:fs";
+import { fstatSync, ftruncateSync, statSync } from "node:fs";
 import { orNull } from "../../base/or-null.ts";
 import { platform } from "../../platform/platform.ts";
 import { DiskError } from "./disk.ts";
@@ -13,12 +13,13 @@ const statBlockBytes = 512;
 
 /** Infinity when the system does not tell. */
 export function freeBytesAt(path: string): number {
-  const volume = orNull(() => statfsSync(path), Error);
-  if (volume === null || volume.blocks === 0) return Infinity;
-  const { bavail, bfree, blocks, bsize } = volume;
+  const volume = orNull(() => platform.volumeAt(path), Error);
+  if (volume === null || volume.blockCount === 0) return Infinity;
+  const { availableCount, blockBytes, blockCount, freeCount } = volume;
   // Root may also use the blocks that are reserved for it, usually 5 % of the volume.
-  const forRoot = process.geteuid?.() === 0 ? bfree - Math.min(blocks * withheldShare, withheldBlocksMax) : 0;
-  return Math.floor(Math.max(bavail, forRoot)) * bsize;
+  const forRoot =
+    process.geteuid?.() === 0 ? freeCount - Math.min(blockCount * withheldShare, withheldBlocksMax) : 0;
+  return Math.floor(Math.max(availableCount, forRoot)) * blockBytes;
 }
 
 /** Holes do not count. */

@@ -236,6 +236,8 @@ export const ruleLevels = {
   guardsGatheredKeys: 18,
   /** Scripts join the transaction of a pipeline, whose parts are tried first (RAFT.TRY) and may run only in part. */
   triesPipelines: 18,
+  /** ACL rules restrict users to databases, and a call's report has such denials. */
+  restrictsDatabases: 18,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

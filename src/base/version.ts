@@ -40,7 +40,7 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *        followers that catch up by a difference, cuckoo filters, count-min sketches, Top-K sketches, t-digests, time series
  *   17   members that compare their identities, histories and clocks, the entry that sets the time back, followers that report their disk space,
  *        gateways, witnesses, spares
- *   18   flow control for each client on forwarding links
+ *   18   flow control for each client on forwarding links, users that are restricted to databases
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.

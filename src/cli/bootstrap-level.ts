@@ -1,9 +1,11 @@
 // The feature level at which a restored, imported or recovered cluster begins, and whether builds of that level can read its data.
 // The levels are declared with each value type, kind of definition and part of the state, so nothing here lists them.
 
+import { ruleLevels } from "../base/level-rules.ts";
 import { bootstrapLevelMin, featureLevel } from "../base/version.ts";
 import { ConfigError, startExitStatus, usageError } from "../config/config-error.ts";
 import type { Config } from "../config/config.ts";
+import { hasDatabaseRule } from "../engine/permissions/user.ts";
 import { definitionKinds, definitionLevels } from "../keyspace/definitions.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { stateParts } from "../keyspace/snapshots/part-table.ts";
@@ -27,7 +29,12 @@ export function checkedBootstrapLevel(config: Config, levelMin: number = bootstr
 /** Gives the keyspace that level. Throws ConfigError if it has anything of a higher one. O(keys) if a value type has. */
 export function holdAtLevel(keyspace: Keyspace, level: number): void {
   keyspace.level = level;
-  const findings = [...laterValues(keyspace), ...laterDefinitions(keyspace), ...laterParts(keyspace)];
+  const findings = [
+    ...laterValues(keyspace),
+    ...laterDefinitions(keyspace),
+    ...laterUsers(keyspace),
+    ...laterParts(keyspace),
+  ];
   if (findings.length === 0) return;
   const lines = [
     `max-feature-level is ${level}, but the data need level ${Math.max(...findings.map(([, needed]) => needed))}:`,
@@ -61,6 +68,16 @@ function laterDefinitions({ definitions, editions, level }: Keyspace): readonly 
       for (const [name] of definitions.entries(kind)) names.add(name);
       return Array.from(names, (name): Finding => [`the ${kind} ${shownKey(name)}`, definitionLevels[kind]]);
     });
+}
+
+function laterUsers({ definitions, rules }: Keyspace): readonly Finding[] {
+  if (rules.restrictsDatabases) return [];
+  return [...definitions.entries("user")]
+    .filter(([, text]) => hasDatabaseRule(text))
+    .map(([name]) => [
+      `the user ${shownKey(name)}, which is restricted to databases`,
+      ruleLevels.restrictsDatabases,
+    ]);
 }
 
 function laterParts(keyspace: Keyspace): readonly Finding[] {

@@ -7,7 +7,7 @@ import { errorFor, errors } from "../resp/errors.ts";
 import { defaultUserName } from "../engine/permissions/user.ts";
 import { type Command, localCommand } from "../engine/command.ts";
 import type { LocalContext } from "../engine/context.ts";
-import { readDatabaseIndex } from "./database-index.ts";
+import { databasesAt, readDatabaseIndex } from "./database-index.ts";
 import { writeModules } from "./server/built-in-modules.ts";
 import { writePairs } from "./pairs.ts";
 
@@ -211,6 +211,7 @@ const select = localCommand({
   flags: ["loading", "stale", "fast"],
   needsConnection: "for-state",
   syntax: "index:int",
+  databases: (args) => databasesAt(args, 1),
   selectedDatabase([, text = ""]) {
     const index = readDatabaseIndex(text);
     return typeof index === "string" ? null : index;

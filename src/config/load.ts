@@ -1,6 +1,7 @@
 // From command line, environment and file to a configuration: a flag goes before the environment, that before the file,
 // that before the default. Whatever is wrong, all of it, is in one ConfigError that says where it stands and what would do.
 
+import { featureLevel } from "../base/version.ts";
 import { applyRole } from "./gateway-role.ts";
 import { applyStandalone } from "./standalone.ts";
 import { textOf, utf8Of } from "../base/byte-strings.ts";
@@ -283,6 +284,7 @@ class Loader {
       ...declared,
       allChannels: this.#passedOver.get("acl-pubsub-default")?.text.toLowerCase() === "allchannels",
       nodePassword: this.config.get("requirepass"),
+      levelMax: this.config.get("max-feature-level") || featureLevel,
     });
     const problems = [...this.#users.problems, ...("problems" in result ? result.problems : [])];
     this.#problems.push(...problems.map((what) => new ConfigError("BAD_VALUE", what, startExitStatus)));

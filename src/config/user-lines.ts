@@ -30,12 +30,16 @@ export interface DeclaredAccess {
   readonly allChannels: boolean;
   /** The password of `default`, unless its own rules set one; "" for none. */
   readonly nodePassword: string;
+  /** The highest feature level that the node allows. */
+  readonly levelMax: number;
 }
 
 /** The users with which a node bootstraps a cluster. */
 export interface FirstUsers {
   /** Names, and rules in the form in which replicas keep them. */
   readonly definitions: readonly (readonly [name: string, rules: string])[];
+  /** The feature level that their rules need; 0 for any. */
+  readonly level: number;
   /** Messages to log when the users take effect. */
   readonly notes: readonly string[];
   /** Whether nobody gets in without a password, as far as rules about `default` decide that. */
@@ -47,7 +51,7 @@ export interface UserProblems {
   readonly problems: readonly string[];
 }
 
-export const noUsers: FirstUsers = { definitions: [], notes: [], guardsDefault: false };
+export const noUsers: FirstUsers = { definitions: [], level: 0, notes: [], guardsDefault: false };
 
 /** The configuration directives that concern users. */
 export type UserDirective = "user" | "aclfile" | "rename-command";

@@ -6,7 +6,7 @@ import { shortened } from "../base/byte-strings.ts";
 import { type KeyMark, markOf, mayHaveChanged } from "../keyspace/key-marks.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { DeniedAttempt } from "./permissions/denial-log.ts";
-import type { Denial } from "./permissions/permission.ts";
+import { type Denial, deniedObjectOf } from "./permissions/permission.ts";
 import type { DataCommand } from "./command.ts";
 import { hasHiddenKeys, keysOf } from "./keys-of.ts";
 import type { SlottedCall } from "./slots/ownership.ts";
@@ -109,17 +109,26 @@ export interface DeniedCall {
   readonly args: readonly string[];
 }
 
-/** The denial of the keys behind an index or a change feed. ACL LOG shows its name as the key. */
-export function indirectDenial(fullName: string, name: string): DeniedCall {
-  return { context: "toplevel", denial: { reason: "key", position: 0 }, found: { fullName }, args: [name] };
+/** The denial of the keys behind an index or a change feed. ACL LOG shows its name as the object. */
+export function indirectDenial(
+  fullName: string,
+  name: string,
+  reason: "database" | "key" = "key",
+): DeniedCall {
+  return {
+    context: "toplevel",
+    denial: { reason, position: 1 },
+    found: { fullName },
+    args: [fullName, name],
+  };
 }
 
 /** Adds a denial to the report of `call`, which gets one if it has none. */
 export function reportDenial(call: ReportedCall, { context, denial, found, args }: DeniedCall): void {
-  const { reason, position } = denial;
+  const { reason } = denial;
   // Redis does not log these.
   if (reason === "pattern") return;
-  const object = reason === "command" ? found.fullName : shortened(args[position] ?? "", objectBytesMax);
+  const object = shortened(deniedObjectOf(denial, found.fullName, args), objectBytesMax);
   (call.report ??= new CallReport(false)).addDenial({ kind: reason, context, object, count: 1 });
 }
 

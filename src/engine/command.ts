@@ -5,6 +5,7 @@
 import type { Arguments } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
 import type { LevelRules } from "../base/level-rules.ts";
+import type { Databases } from "./permissions/database-set.ts";
 import type { Login } from "./ports/client-port.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { LocalContext, DataContext } from "./context.ts";
@@ -95,6 +96,9 @@ export interface CommandFacts {
   readonly tips?: readonly string[];
   /** Which of its arguments are channels, and need permission as keys do: the first, all, or all as patterns. Unsubscribing needs none. */
   readonly channels?: "first" | "all" | "patterns";
+  /** The databases for which it needs permission, if they do not follow from its keys and categories (permissions/databases.ts). */
+  readonly databases?:
+    "selected" | "all" | ((args: readonly string[], dbIndex: number) => readonly DatabaseUse[]);
   /** Whether `args[at]` may be a password, which MONITOR and logs of commands hide. A container declares it for its subcommands. */
   isSecret?(args: readonly string[], at: number): boolean;
   /** Nodes send it to each other, so a login with the cluster password may run it regardless of ACL users. */
@@ -111,6 +115,12 @@ export interface CommandFacts {
    * transactions and ACL rules do not know the command (`CommandTable.lookupAt`). Left out for the first release.
    */
   readonly level?: number;
+}
+
+/** What a call needs permission for. ACL LOG and DRYRUN show the argument at `position`, which is 0 for the command itself. */
+export interface DatabaseUse {
+  readonly databases: Databases;
+  readonly position: number;
 }
 
 /**
@@ -377,6 +387,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   arguments: undefined,
   tips: undefined,
   channels: undefined,
+  databases: undefined,
   isSecret: undefined,
   isAllowedForNodes: undefined,
   onGateway: undefined,

@@ -49,8 +49,9 @@ export interface ShardFacts {
   /**
    * For an internal command, or one that a gateway sends without a user: whether a gateway with these rights may send the call. Without
    * this fact, no gateway may. It is not called for a user who may do everything, and may throw if the arguments are malformed.
+   * For a client's command in a part of a transaction, it is a further condition.
    */
-  permitsGateway?(args: readonly string[], rights: GatewayRights): boolean;
+  permitsGateway?(args: readonly string[], rights: GatewayRights, dbIndex: number): boolean;
   /** The arguments with which a call runs that `permitsGateway`, if some of the user's limits can be enforced only then. */
   restrictedForGateway?(args: readonly string[], rights: GatewayRights): readonly string[];
   /** A gateway may send the call again after it was executed, so a refusal must not say that it had no effect. */
@@ -112,20 +113,20 @@ export interface GatewayRights {
   readonly clockMsMax: number;
   /** False for a request of the gateway itself. */
   readonly hasUser: boolean;
-  /** Whether the user may run a command that lists the names of keys. */
-  readonly mayListNames: boolean;
   /** The name of the user; "" for none. */
   readonly userName: string;
-  /** Whether one of the user's key patterns matches the key, whatever the commands. */
-  mayName(key: string): boolean;
+  /** Whether the user may run a command that lists the names of keys in that database. */
+  mayListNames(dbIndex: number): boolean;
+  /** Whether one selector has the key's database and a pattern that matches the key, whatever the commands. */
+  mayName(key: NamedKey): boolean;
   /** Whether one selector lets the user read the key, and has a command that reads keys. */
-  mayRead(key: string): boolean;
+  mayRead(key: NamedKey): boolean;
   /** Whether one selector lets the user write the key, and has a command that writes keys. */
-  mayWrite(key: string): boolean;
+  mayWrite(key: NamedKey): boolean;
   /** Whether the user may run the call as a client. */
-  mayRun(args: readonly string[]): boolean;
+  mayRun(call: InnerCall): boolean;
   /** Whether a part of a transaction may contain the call, which the shard then runs without checking permissions. */
-  mayCarry(args: readonly string[]): boolean;
+  mayCarry(call: InnerCall): boolean;
 }
 
 /** What a transaction consists of. */

@@ -195,6 +195,7 @@ export const errors = {
     "ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to 4096",
   noPermissionForKey: "NOPERM No permissions to access a key",
   noPermissionForChannel: "NOPERM No permissions to access a channel",
+  noPermissionForDatabase: "NOPERM No permissions to access database",
   sortByNotPermitted: "ERR BY option of SORT denied due to insufficient ACL permissions.",
   sortGetNotPermitted: "ERR GET option of SORT denied due to insufficient ACL permissions.",
 
@@ -370,6 +371,7 @@ const lostPermissions = {
   command: "no permission to execute the command or subcommand",
   key: "no permission to touch the specified keys",
   channel: "no permission to access one of the channels used as arguments",
+  database: "no permission",
   pattern: "no permission",
 } as const;
 
@@ -385,6 +387,7 @@ const ruleProblems = {
   badHash:
     "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters",
   firstArgumentOfSubcommand: "Allowing first-arg of a subcommand is not supported",
+  databaseOutOfRange: "The provided database ID is out of range",
 } as const;
 export type RuleProblem = keyof typeof ruleProblems;
 
@@ -514,6 +517,8 @@ export const errorFor = {
   /** A write that some of the nodes would not understand yet; see base/version.ts. */
   levelTooLow: (command: string, needed: number, level: number): string =>
     `ERR '${command}' needs feature level ${needed}, and the cluster runs at ${level} until all of its nodes are upgraded`,
+  shardLevelTooLow: (rule: string, needed: number): string =>
+    `ERR '${rule}' needs feature level ${needed} on all shards, and another shard runs at a lower level or has not reported its level yet`,
   /** MIGRATE: `error` is the other server's. */
   migrationRefused: (error: string): string => `ERR Target instance replied with error: ${whole(error)}`,
   /** MIGRATE has lost the other server. */

@@ -5,8 +5,10 @@
 //
 // Once a database has been pinned, each `hear` begins with `pins epoch:mask`, for shards that own no slots and so took no part in that.
 
+import { rulesAt } from "../base/level-rules.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { sharedDefinitionsLevel } from "../base/version.ts";
+import { hasDatabaseRule } from "../engine/permissions/user.ts";
 import { dropWaitersOf, usersOf } from "../engine/permissions/users.ts";
 import { definitionLevels, isSearchKind } from "../keyspace/definitions.ts";
 import {
@@ -22,9 +24,11 @@ import { abandonedStaging } from "../keyspace/staging-upkeep.ts";
 import { errors } from "../resp/errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
 import { formatPins, noPins, parsePins, type Pins } from "../shard-state/pins.ts";
+import { levelOfShard } from "../shard-state/remote-levels.ts";
 import { isBootstrapShard } from "../shard-state/sharded-cluster.ts";
 import { type Command, dataCommand } from "../engine/command.ts";
 import { compiledLibrary } from "../engine/scripts/programs.ts";
+import type { ShardId } from "../shard-state/slot-table.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { addAllLibraries } from "../engine/effects/rewrites.ts";
 
@@ -147,6 +151,13 @@ export function definitionWords(
   const text = definitions.get(kind, name);
   if (version === undefined) return [];
   return [kind, name, String(version.atMs), version.shardId, text === undefined ? "0" : "1", text ?? ""];
+}
+
+/** Whether the arguments of `hear` have a user with rules that the shard may ignore, because it is below their feature level. */
+export function isTooNewFor(keyspace: Keyspace, id: ShardId, words: readonly string[]): boolean {
+  if (rulesAt(levelOfShard(keyspace, id)).restrictsDatabases) return false;
+  const told = gossipedIn(splitPins(words).rows) ?? [];
+  return told.some(({ kind, text }) => kind === "user" && text !== null && hasDatabaseRule(text));
 }
 
 /** The arguments of `hear` for all definitions, in one list. */

@@ -7,12 +7,15 @@ import { orNull } from "../base/or-null.ts";
 import type { DataCommand } from "../engine/command.ts";
 import { keyAccesses } from "../engine/key-access.ts";
 import { categoriesOf } from "../engine/permissions/categories.ts";
+import { databasesOfKey } from "../engine/permissions/databases.ts";
 import { denialFor } from "../engine/permissions/permission.ts";
 import type { KeyUse, Selector } from "../engine/permissions/selector.ts";
 import type { User } from "../engine/permissions/user.ts";
 import type { GatewayRights } from "../engine/shard-facts.ts";
 import { usesNamedKeysOnly } from "../engine/slots/ownership.ts";
+import type { NamedKey } from "../engine/slots/text-lists.ts";
 import type { CommandTable, FoundCommand } from "../engine/table.ts";
+import type { InnerCall } from "../engine/transactions/codec.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { crossShardErrors } from "../resp/cross-shard-errors.ts";
 
@@ -21,6 +24,8 @@ export interface GatewayCallContext {
   readonly commands: CommandTable;
   readonly keyspace: Keyspace;
   readonly wallMs: number;
+  /** The database in which the request runs. */
+  readonly dbIndex: number;
 }
 
 /** A shard's clock follows that of a request, so a later one could expire any key. */
@@ -39,7 +44,8 @@ export function refusalOfGatewayCall(
   const isAhead = command.carriesClock === true && (parseSafeInteger(args[1] ?? "") ?? Infinity) > clockMsMax;
   const isPermitted =
     !isAhead &&
-    (user?.isUnrestricted === true || permits(command, args, new Rights(context, user, clockMsMax)));
+    (user?.isUnrestricted === true ||
+      permits(command, { args, dbIndex: context.dbIndex }, new Rights(context, user, clockMsMax)));
   if (isPermitted) return null;
   if (command.decidesTransaction === true) return crossShardErrors.gatewayMayNotDecide;
   return isAhead ? crossShardErrors.gatewayClockAhead : crossShardErrors.gatewayMayNotSend(fullName);
@@ -61,8 +67,8 @@ function clockMsMaxOf({ keyspace, wallMs }: GatewayCallContext): number {
 }
 
 /** A rule that cannot decode the arguments permits nothing. */
-function permits(command: DataCommand, args: readonly string[], rights: GatewayRights): boolean {
-  return orNull(() => command.permitsGateway?.(args, rights), Error) === true;
+function permits(command: DataCommand, { args, dbIndex }: InnerCall, rights: GatewayRights): boolean {
+  return orNull(() => command.permitsGateway?.(args, rights, dbIndex), Error) === true;
 }
 
 const naming: KeyUse = { reads: false, writes: false };
@@ -90,50 +96,62 @@ class Rights implements GatewayRights {
     return this.#user?.name ?? "";
   }
 
-  get mayListNames(): boolean {
-    return this.#abilities.listsNames;
+  mayListNames(dbIndex: number): boolean {
+    return this.#abilities.listers.some(({ databases }) => databases.allows(dbIndex));
   }
 
-  mayName(key: string): boolean {
-    return this.#user?.selectors.some((selector) => selector.allowsKey(key, naming)) === true;
+  mayName(key: NamedKey): boolean {
+    return this.#allowsKey(this.#user?.selectors ?? [], key, naming);
   }
 
-  mayRead(key: string): boolean {
-    return this.#abilities.readers.some((selector) => selector.allowsKey(key, reading));
+  mayRead(key: NamedKey): boolean {
+    return this.#allowsKey(this.#abilities.readers, key, reading);
   }
 
-  mayWrite(key: string): boolean {
-    return this.#abilities.writers.some((selector) => selector.allowsKey(key, writing));
+  mayWrite(key: NamedKey): boolean {
+    return this.#allowsKey(this.#abilities.writers, key, writing);
   }
 
-  mayRun(args: readonly string[]): boolean {
+  #allowsKey(selectors: readonly Selector[], named: NamedKey, use: KeyUse): boolean {
+    const databases = databasesOfKey(named, this.keyspace.definitions);
+    return selectors.some(
+      (selector) => selector.databases.allows(databases) && selector.allowsKey(named.key, use),
+    );
+  }
+
+  mayRun({ args, dbIndex }: InnerCall): boolean {
     const found = this.commands.match(args);
     return (
       found !== null &&
       !found.isForNodes &&
       this.#user !== null &&
-      denialFor(this.#user, found, args) === null
+      denialFor(this.#user, found, args, dbIndex) === null
     );
   }
 
-  mayCarry(args: readonly string[]): boolean {
-    const found = this.commands.match(args);
+  mayCarry(call: InnerCall): boolean {
+    const found = this.commands.match(call.args);
     // A boundary between two transactions, or a call that gets only an error reply.
     if (found === null || found.command.scope !== "data") return this.hasUser;
     if (found.isForNodes)
-      return canBeStep(found.command, found.isWrite) && permits(found.command, args, this);
-    return this.mayRun(args) || this.#mayUseKeysOf(found.command, args);
+      return canBeStep(found.command, found.isWrite) && permits(found.command, call, this);
+    if (found.command.permitsGateway !== undefined && !permits(found.command, call, this)) return false;
+    return this.mayRun(call) || this.#mayUseKeysOf(found.command, call);
   }
 
   /** A planner replaces a command by others: LMOVE by LINDEX, LLEN, LPOP and LPUSH. The user need not have those. */
-  #mayUseKeysOf(command: DataCommand, args: readonly string[]): boolean {
+  #mayUseKeysOf(command: DataCommand, { args, dbIndex }: InnerCall): boolean {
     const accesses =
       isPlain(command) && !categoriesOf(command).includes("dangerous") ? keyAccesses(command, args) : [];
     // XREADGROUP changes a key for which ACL asks only the permission to read.
     const writesAll = command.flags.includes("write") && !accesses.some(({ flags }) => useOf(flags).writes);
+    const named = command.keysInDatabases?.(args, dbIndex) ?? [{ dbIndex }];
+    const uses = accesses.flatMap(({ flags, key }) =>
+      named.map((each) => ({ flags, key: { ...each, key } })),
+    );
     return (
-      accesses.length > 0 &&
-      accesses.every(({ flags, key }) => {
+      uses.length > 0 &&
+      uses.every(({ flags, key }) => {
         const { reads, writes } = useOf(flags);
         if (writesAll && !this.mayWrite(key)) return false;
         if (!reads && !writes) return this.mayRead(key) || this.mayWrite(key);
@@ -161,10 +179,11 @@ interface Abilities {
   /** The selectors with a command that reads keys, and those with one that writes keys. */
   readonly readers: readonly Selector[];
   readonly writers: readonly Selector[];
-  readonly listsNames: boolean;
+  /** Those with a command that lists the names of keys. */
+  readonly listers: readonly Selector[];
 }
 
-const noAbilities: Abilities = { readers: [], writers: [], listsNames: false };
+const noAbilities: Abilities = { readers: [], writers: [], listers: [] };
 
 /** A change of a user makes a new object. */
 const knownAbilities = new WeakMap<User, Abilities>();
@@ -184,7 +203,7 @@ function abilitiesOf({ selectors }: User, table: CommandTable): Abilities {
   return {
     readers: selectorsFor("reads"),
     writers: selectorsFor("writes"),
-    listsNames: selectorsWith(({ namePattern }) => namePattern !== undefined).length > 0,
+    listers: selectorsWith(({ namePattern }) => namePattern !== undefined),
   };
 }
 

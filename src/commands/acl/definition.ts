@@ -4,18 +4,21 @@
 // A build with new commands, in a cluster with older ones, must refuse rules that name them until all nodes know them: the older
 // ones would refuse what it has taken.
 
+import { ruleLevels, rulesAt } from "../../base/level-rules.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { levelOfCategory } from "../../engine/permissions/categories.ts";
 import { oldestLevel, redis8Level } from "../../base/version.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type DataCommand, dataCommand, type Forwarded } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { isErrorReply } from "../../engine/slots/encoded-replies.ts";
+import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import { aclAdminFacts } from "./facts.ts";
 import { passwordHash } from "../../engine/permissions/password.ts";
-import { defaultUserName, userNameProblem } from "../../engine/permissions/user.ts";
+import { databaseRuleIn, defaultUserName, userNameProblem } from "../../engine/permissions/user.ts";
 import { dropWaitersOf, usersOf } from "../../engine/permissions/users.ts";
 
 const changeFacts = {
@@ -34,6 +37,7 @@ const setUser = dataCommand({
   history: [
     ["6.2.0", "Takes patterns of channels."],
     ["7.0.0", "Takes selectors, and patterns of keys that may only be read or only be written."],
+    ["9.1.0", "Takes `db=`, `alldbs` and `resetdbs`."],
   ],
   complexity: "O(N) with N rules, counting those that the user already has",
   syntax: "username [rule...]",
@@ -47,7 +51,10 @@ const setUser = dataCommand({
     if (problem !== null) return reply.error(problem);
     const user = usersOf(definitions, commands).draft(name);
     const rules = args.slice(3);
-    const error = user.applyAll(rules, commands) ?? laterCommandProblem(rules, commands, keyspace.level);
+    const error =
+      user.applyAll(rules, commands) ??
+      laterCommandProblem(rules, commands, keyspace.level) ??
+      laterRuleProblem(rules, keyspace);
     if (error !== null) return reply.error(error);
     // A node may see only the state after DELUSER and SETUSER: in a transaction, a snapshot or gossip.
     if (!keyspace.rules.marksUserCreation) user.creation = "";
@@ -79,6 +86,16 @@ function laterCommandProblem(rules: readonly string[], commands: CommandTable, l
       return errorFor.levelTooLow(name, redis8Level, level);
   }
   return null;
+}
+
+/** An older build refuses a rule about databases, and would ignore it in a user that it gets from another shard. */
+function laterRuleProblem(rules: readonly string[], keyspace: Keyspace): string | null {
+  if (rulesAt(levelOfAllShards(keyspace)).restrictsDatabases) return null;
+  const rule = databaseRuleIn(rules)?.replace(/=[^]*/, "=");
+  if (rule === undefined) return null;
+  return keyspace.rules.restrictsDatabases
+    ? errorFor.shardLevelTooLow(rule, ruleLevels.restrictsDatabases)
+    : errorFor.levelTooLow(rule, ruleLevels.restrictsDatabases, keyspace.level);
 }
 
 /** The same command without a password that somebody could read in the log. */

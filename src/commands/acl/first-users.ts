@@ -5,6 +5,7 @@
 // On those servers `rename-command` disables a command for all clients. Here each user gets a rule that denies it.
 
 import { textOf } from "../../base/byte-strings.ts";
+import { ruleLevels, rulesAt } from "../../base/level-rules.ts";
 import type {
   DeclaredAccess,
   DeclaredUser,
@@ -32,6 +33,10 @@ export function firstUsers(access: DeclaredAccess): FirstUsers | UserProblems {
     const error =
       userNameProblem(name) ?? (users.has(name) ? "is defined twice" : user.applyAll(known.rules, table));
     if (error !== null) problems.push(`${place}: ${textOf(`user '${name}': ${error.replace(/^ERR /, "")}`)}`);
+    else if (user.hasDatabaseRules && !rulesAt(access.levelMax).restrictsDatabases)
+      problems.push(
+        `${place}: user '${textOf(name)}' is restricted to databases, which needs feature level ${ruleLevels.restrictsDatabases}, but max-feature-level is ${access.levelMax}`,
+      );
     if (known.others.length > 0)
       notes.push(
         `The rules ${known.others.join(" ")} of user '${name}' have no effect: vlot has no such commands`,
@@ -49,7 +54,8 @@ export function firstUsers(access: DeclaredAccess): FirstUsers | UserProblems {
   const isGuarded =
     first !== undefined && !first.hasNodePassword && !(first.isEnabled && first.needsNoPassword);
   const definitions = [...users].map(([name, user]) => [name, user.keptText] as const);
-  return { definitions, notes: notes.map(textOf), guardsDefault: isGuarded };
+  const level = [...users.values()].some((user) => user.hasDatabaseRules) ? ruleLevels.restrictsDatabases : 0;
+  return { definitions, level, notes: notes.map(textOf), guardsDefault: isGuarded };
 }
 
 /** Separates the rules that vlot knows from those about commands and categories that only other servers have. */
@@ -58,8 +64,6 @@ function knownRules({ rules }: DeclaredUser, table: CommandTable): { rules: stri
   const known = rules.map((rule) => {
     // A selector may be split over several words, so its parentheses are kept.
     const [, open = "", word = "", close = ""] = /^(\(?)([^]*?)(\)?)$/.exec(rule) ?? [];
-    // Valkey's rule for access to all databases, which every vlot user has.
-    if (word.toLowerCase() === "alldbs") return open + close;
     const isOfOthers = /^[+-]/.test(word) && isOfOtherServers(word.slice(1).toLowerCase());
     if (!isOfOthers || new CommandSet().apply(word, table) !== "unknownCommand") return rule;
     others.push(word);

@@ -25,13 +25,15 @@ const getUser = localCommand({
   history: [
     ["6.2.0", "Shows patterns of channels."],
     ["7.0.0", "Shows selectors, and patterns of keys and channels as rules."],
+    ["9.1.0", "Shows the databases of a user that is restricted to some."],
   ],
   complexity: "O(N) with N rules of that user",
   syntax: "username",
   run({ reply, server }, args) {
     const user = server.access.user(args[2] as string);
     if (user === undefined) return reply.nil();
-    reply.map(6);
+    const { hasDatabaseRules } = user;
+    reply.map(hasDatabaseRules ? 7 : 6);
     reply.bulk("flags");
     reply.set(user.flags.length);
     for (const flag of user.flags) reply.bulk(flag);
@@ -39,23 +41,25 @@ const getUser = localCommand({
     reply.array(user.passwords.size);
     for (const hash of user.passwords) reply.bulk(hash);
     const [own, ...others] = user.selectors;
-    writeSelector(reply, own as Selector);
+    writeSelector(reply, own as Selector, hasDatabaseRules);
     reply.bulk("selectors");
     reply.array(others.length);
     for (const selector of others) {
-      reply.map(3);
-      writeSelector(reply, selector);
+      reply.map(hasDatabaseRules ? 4 : 3);
+      writeSelector(reply, selector, hasDatabaseRules);
     }
   },
 });
 
-/** Three names with their texts. */
-function writeSelector(reply: Reply, selector: Selector): void {
+/** Three or four names with their texts. */
+function writeSelector(reply: Reply, selector: Selector, namesDatabases: boolean): void {
   writePairs(reply, {
     commands: selector.commands.text,
     keys: selector.keysText,
     channels: selector.channelsText,
   });
+  const { text } = selector.databases;
+  if (namesDatabases) writePairs(reply, { databases: text === "resetdbs" ? "" : text });
 }
 
 const list = localCommand({
@@ -145,7 +149,7 @@ function runDryRun(
     const isArity = found.text.startsWith("ERR wrong number");
     return reply.error(isArity ? found.text : errorFor.commandNotFound(tried[0] as string));
   }
-  const denial = denialFor(user, found, tried);
+  const denial = denialFor(user, found, tried, client.dbIndex);
   if (denial === null || denial.reason === "pattern") {
     const { keyspace } = cluster;
     const indirect =
@@ -154,6 +158,8 @@ function runDryRun(
     return indirect === null ? reply.ok() : reply.bulk(`User ${user.name} has no permissions to ${indirect}`);
   }
   const object = tried[denial.position] as string;
+  if (denial.reason === "database")
+    return reply.bulk(`User ${user.name} has no permissions to access database ${object}`);
   const what =
     denial.reason === "command"
       ? `run the '${found.fullName}' command`

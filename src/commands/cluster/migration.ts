@@ -1,6 +1,7 @@
 // CLUSTER MIGRATION as in Redis 8.4, where the target requests the slots. What Redis calls a task is a job here
 // (shard-state/views/migration-jobs.ts).
 
+import { allDatabases, noDatabases } from "../../engine/permissions/databases.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -43,6 +44,7 @@ const states: Readonly<Record<JobPhase, string>> = {
 const migration = localCommand({
   ...steeringFacts,
   name: "cluster|migration",
+  databases: (args) => (args[2]?.toLowerCase() === "status" ? noDatabases : allDatabases),
   summary: "Starts, inspects or cancels the migration of slots from another shard to this shard.",
   since: "8.4.0",
   complexity: "O(N) with N slots in the ranges; the keys migrate in the background",

@@ -20,6 +20,7 @@ import { type Conditional, unlessOneObjects } from "../../engine/slots/condition
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
 import type { Shard } from "../../shard-state/shard.ts";
+import { databasesAt } from "../database-index.ts";
 import { clusterFacts } from "./members.ts";
 import { isOnlyShard } from "../../shard-state/sharded-cluster.ts";
 
@@ -36,6 +37,7 @@ const changeFacts = {
 const pin = dataCommand({
   ...changeFacts,
   name: "cluster|pindb",
+  databases: (args) => databasesAt(args, 2),
   effects: "none",
   summary: "Puts all keys of a database into one slot, and so on one shard.",
   changesAllShards: true,
@@ -46,6 +48,7 @@ const pin = dataCommand({
 const unpin = dataCommand({
   ...changeFacts,
   name: "cluster|unpindb",
+  databases: (args) => databasesAt(args, 2),
   effects: "none",
   summary: "Lets the keys of a pinned database spread over all slots again.",
   changesAllShards: true,

@@ -56,6 +56,7 @@ const changeFacts = {
   level: guaranteesLevel,
   usesAllKeys: "shard",
   syntax: "prefix",
+  databases: "all",
 } as const satisfies Partial<Declaration<DataCommand>>;
 
 const pin = dataCommand({

@@ -22,6 +22,7 @@ const slotOfKey = localCommand({
 const countKeysInSlot = localCommand({
   ...clusterFacts,
   name: "cluster|countkeysinslot",
+  databases: "selected",
   needsData: true,
   summary: "Counts the keys of the selected database that this node holds in a slot.",
   complexity: "O(N) with N keys in that slot; other slots are not read",
@@ -39,6 +40,7 @@ const countKeysInSlot = localCommand({
 const getKeysInSlot = localCommand({
   ...clusterFacts,
   name: "cluster|getkeysinslot",
+  databases: "selected",
   needsData: true,
   summary: "Returns names of keys of the selected database that this node holds in a slot.",
   complexity: "O(N) with N keys in that slot at most; other slots are not read",

@@ -42,6 +42,7 @@ const pollMs = 20;
 const migrateSlots = localCommand({
   ...steeringFacts,
   name: "cluster|migrateslots",
+  databases: "all",
   summary: "Starts migrating slots from this shard to other shards.",
   since: "9.0.0",
   complexity: "O(N) with N slots in the ranges; the keys migrate in the background",
@@ -195,6 +196,7 @@ const getSlotMigrations = localCommand({
 const cancelSlotMigrations = localCommand({
   ...steeringFacts,
   name: "cluster|cancelslotmigrations",
+  databases: "all",
   summary: "Cancels the outgoing slot migrations that the target shard has not yet accepted.",
   since: "9.0.0",
   complexity: "O(N) with N migrations",

@@ -2,6 +2,7 @@
 // the node asked has applied, without a round through the cluster.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { allDatabases, noDatabases, onlyDatabase } from "../../engine/permissions/databases.ts";
 import { witnessErrors } from "../../resp/witness-errors.ts";
 import { encodingOf, referenceCount } from "../../values/value.ts";
 import { dumpOf } from "../../rdb/dump.ts";
@@ -25,6 +26,8 @@ interface Tool {
   /** Counts of arguments, the two words included. */
   readonly countMin: number;
   readonly countMax: number;
+  /** The databases for which it needs permission; none if left out. */
+  readonly databases?: "selected" | "all";
   run(context: LocalContext, args: readonly string[]): void;
 }
 
@@ -47,6 +50,7 @@ const toolList: readonly Tool[] = [
     summary: "Returns a hash of all data on this node. Identical data give the same hash in Redis.",
     countMin: 2,
     countMax: 2,
+    databases: "all",
     run: overData(answerDigest),
   },
   {
@@ -55,6 +59,7 @@ const toolList: readonly Tool[] = [
     syntax: "key...",
     countMin: 2,
     countMax: Infinity,
+    databases: "selected",
     run: overData(answerValueDigests),
   },
   {
@@ -83,6 +88,7 @@ const toolList: readonly Tool[] = [
     syntax: "key",
     countMin: 3,
     countMax: 4,
+    databases: "selected",
     run: overData(describeObject),
   },
   {
@@ -91,6 +97,7 @@ const toolList: readonly Tool[] = [
     syntax: "count:int [prefix] [size:int]",
     countMin: 3,
     countMax: 5,
+    databases: "selected",
     run: overData(populate),
   },
   {
@@ -138,6 +145,11 @@ const debug = localCommand({
   complexity: "See each subcommand.",
   flags: ["admin", "noscript", "loading", "stale"],
   syntax: "subcommand [argument...]",
+  databases(args, dbIndex) {
+    const needed = tools.get(args[1]!.toLowerCase())?.databases;
+    if (needed === undefined) return noDatabases;
+    return needed === "all" ? allDatabases : onlyDatabase(dbIndex);
+  },
   coversOneShard: (args, client) => args[1]?.toLowerCase() === "populate" && unlessSpanning(args, client),
   run(context, args) {
     const word = args[1] as string;

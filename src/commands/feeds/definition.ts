@@ -35,6 +35,7 @@ const facts = {
   flags: ["write", "noscript", "no_multi"],
   level: effectsLevel,
   usesAllKeys: "shard",
+  databases: "all",
 } as const satisfies Partial<Declaration<DataCommand>>;
 
 const create = dataCommand({
@@ -90,7 +91,7 @@ export const feedCheckCommand = dataCommand({
   flags: ["noscript", "no_multi"],
   internal: true,
   syntax: "word argument...",
-  permitsGateway: (args, rights) => rights.mayRun(args.with(0, "changefeed")),
+  permitsGateway: (args, rights, dbIndex) => rights.mayRun({ args: args.with(0, "changefeed"), dbIndex }),
   run(context, args) {
     const { level } = context.keyspace;
     const refusal = !rulesAt(level).hasFeeds

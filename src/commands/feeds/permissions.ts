@@ -1,5 +1,5 @@
 // Who may create, drop and list change feeds. The matching keys and the streams count as keys of the command, so one selector must allow
-// the command and all of them.
+// the command and all of them. A feed records all databases, so that selector must allow them all.
 
 import type { FeedDefinition } from "../../keyspace/feeds/feed.ts";
 import { withTag } from "../../keyspace/feeds/stream-names.ts";
@@ -32,7 +32,7 @@ export function denialOfChange(
   // Below that level, any selector may give each of the permissions.
   const needsOne = keyspace.rules.needsOneSelector;
   const selectors = needsOne
-    ? selectorsAllowing(user, commands, [`changefeed|${subcommand}`])
+    ? selectorsAllowing(user, commands, [`changefeed|${subcommand}`], "all")
     : user.selectors;
   const readers = selectors.filter(mayRead);
   if (readers.length === 0) return feedErrors.mayNotRead;
@@ -48,9 +48,9 @@ export type FeedFilter = (feed: FeedDefinition, streamKeys: readonly string[]) =
 export function listedFeedsOf({ client, commands, server }: LocalContext): FeedFilter {
   const user = server.access.user(client.user);
   if (user === undefined) return () => false;
-  const listers = selectorsAllowing(user, commands, ["changefeed|list"]);
+  const listers = selectorsAllowing(user, commands, ["changefeed|list"], "all");
   const consumers = ["xrange", "xread", "xreadgroup"].flatMap((name) =>
-    selectorsAllowing(user, commands, [name]),
+    selectorsAllowing(user, commands, [name], "all"),
   );
   return ({ pattern }, streamKeys) =>
     listers.some((selector) => selector.allowsPattern(pattern, reading)) ||

@@ -10,6 +10,7 @@ import { type Command, type CommandFacts, dataCommand, unlessSpanning } from "..
 import { emptiesDatabase, emptiesDatabases } from "../costs/values.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { firstErrorOrFirst, onEveryShard } from "../../engine/slots/splits.ts";
+import { databasesAt } from "../database-index.ts";
 import { dropIndexesByFlush } from "../search/definition-changes.ts";
 import { commandFamily } from "../family.ts";
 
@@ -35,6 +36,7 @@ const flushes = commandFamily(
   [
     {
       name: "flushall",
+      databases: "all",
       usesAllKeys: "shard",
       summary: "Deletes all keys of all databases.",
       work: emptiesDatabases,
@@ -74,6 +76,7 @@ const swapdb = dataCommand({
   categories: ["keyspace", "dangerous"],
   syntax: "index1:int index2:int",
   swapsDatabases: true,
+  databases: (args) => databasesAt(args, 1, 2),
   changesUnnamedKeys: () => true,
   run(context, args) {
     const first = parseInt32(args[1] ?? "");

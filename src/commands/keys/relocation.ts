@@ -1,6 +1,7 @@
 // Giving a value another name or another database: RENAME, RENAMENX, COPY, MOVE. The deadline goes along.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { onlyDatabase } from "../../engine/permissions/databases.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
@@ -9,7 +10,7 @@ import { forkOf, isString, type Value } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { readDatabaseIndex } from "../database-index.ts";
+import { databasesAt, readDatabaseIndex } from "../database-index.ts";
 import { copiesValue, renamesKey } from "../costs/values.ts";
 import { commandFamily } from "../family.ts";
 import { renameLinks } from "../../engine/slots/linked-keys.ts";
@@ -74,6 +75,15 @@ const copy = dataCommand({
   keys: ["RO access", "OW update"],
   syntax: "source:key destination:key [DB destination-db:int] [REPLACE]",
   stores: "copy",
+  databases(args, dbIndex) {
+    const indexes = [dbIndex];
+    for (let at = 3; at < args.length; at++) {
+      const word = args[at]!.toLowerCase();
+      if (word === "db") indexes.push(databaseIn(args[++at], dbIndex));
+      else if (word !== "replace") break;
+    }
+    return indexes.flatMap(onlyDatabase);
+  },
   keysInDatabases(args, dbIndex) {
     const option = args.findLastIndex((arg, at) => at > 2 && arg.toLowerCase() === "db");
     return [
@@ -111,6 +121,7 @@ const move = dataCommand({
   keys: ["RW access update"],
   syntax: "key db:int",
   stores: "move",
+  databases: (args, dbIndex) => [...databasesAt(args, 2), ...onlyDatabase(dbIndex)],
   keysInDatabases: ([, key = "", index], dbIndex) => [
     { dbIndex, key },
     { dbIndex: databaseIn(index, dbIndex), key },

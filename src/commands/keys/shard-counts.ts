@@ -54,8 +54,8 @@ export const keysCommand = dataCommand({
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
   // A gateway counts keys without a user to find the owners of slots.
-  permitsGateway: ([, , , ...args], rights) =>
-    (args.length === 1 && args[0] === "dbsize") || rights.mayRun(args),
+  permitsGateway: ([, , , ...args], rights, dbIndex) =>
+    (args.length === 1 && args[0] === "dbsize") || rights.mayRun({ args, dbIndex }),
   ...slicedRead,
   run(context, [, pins = "", slots = "", ...args]) {
     const { db, dbIndex, keyspace, reply } = context;

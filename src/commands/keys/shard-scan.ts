@@ -94,8 +94,8 @@ export const scanStepCommand = dataCommand({
   runsOthers: true,
   usesAllKeys: "shard",
   work: plainWith({ perCall: 5000, before: scanSteps, multiplies: true }),
-  permitsGateway: (args, rights) =>
-    args[callAt]?.toLowerCase() === "scan" && rights.mayRun(args.slice(callAt)),
+  permitsGateway: (args, rights, dbIndex) =>
+    args[callAt]?.toLowerCase() === "scan" && rights.mayRun({ args: args.slice(callAt), dbIndex }),
   usedKeys(args) {
     const from = Math.min(positionIn(parseCursor(args[callAt + 1] ?? "") ?? 0), endPosition - 1);
     return { keys: [keyAtPosition(Number(args[2]), from)], isWhole: true };

@@ -1,6 +1,7 @@
 // Looking into a node: RAFT.INFO, RAFT.CONFIG, RAFT.DEBUG.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { allDatabases, noDatabases } from "../../engine/permissions/databases.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type Command, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
@@ -80,11 +81,11 @@ const debug = localCommand({
   summary: "Tools for diagnosis and tests.",
   syntax: `operation=<EXEC argument... | COMMANDSPEC command | COMPACT <[async:int]> |
     used-node-ids=USED_NODE_IDS | DIGEST | TRACE <[entries:int]>>`,
+  databases: (args) => (showsData(args[1]!) ? allDatabases : noDatabases),
   run(context, args) {
     const { reply, cluster } = context;
     const word = args[1] as string;
-    const showsData = isWord(word, "exec") || isWord(word, "digest");
-    if (showsData && cluster.isLoading) {
+    if (showsData(word) && cluster.isLoading) {
       reply.error(errors.loading);
     } else if (isWord(word, "exec") && args.length > 2) {
       cluster.diagnostics.executeLocally(args.slice(2), reply);
@@ -110,6 +111,10 @@ const debug = localCommand({
     }
   },
 });
+
+function showsData(operation: string): boolean {
+  return isWord(operation, "exec") || isWord(operation, "digest");
+}
 
 /** With a number it begins or ends the trace of writes, without one it shows what that has found. */
 function runTrace({ reply, cluster }: LocalContext, entries: string | undefined): void {

@@ -14,6 +14,7 @@ const countMax = 1024 * 1024;
 const snapshot = localCommand({
   ...raftFacts,
   name: "raft.snapshot",
+  databases: "all",
   summary: "Exports a snapshot of all data, which the client reads in chunks.",
   complexity: "O(N) with N bytes of data to create a snapshot; O(1) to read a piece",
   syntax:

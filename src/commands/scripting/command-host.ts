@@ -207,7 +207,7 @@ export class CommandHost implements ScriptHost {
     if (found?.kind !== "command") return null;
     if (this.#restricted === null) return true;
     this.steps += this.#permissionSteps(this.#restricted, found, args);
-    return !this.#exceeds(budget) && denialFor(this.#restricted, found, args) === null;
+    return !this.#exceeds(budget) && denialFor(this.#restricted, found, args, this.#dbIndex) === null;
   }
 
   /** A node that has forwarded the script to this shard must not take its error for a request to send it again. */
@@ -237,7 +237,7 @@ export class CommandHost implements ScriptHost {
 
   #refusal(found: FoundCommand, args: GivenArguments): string | null {
     if (!this.#allowed.has(found) && this.#isNeverAllowed(found)) return errors.scriptCommandRefused;
-    const denial = this.#restricted === null ? null : denialFor(this.#restricted, found, args);
+    const denial = this.#restricted === null ? null : denialFor(this.#restricted, found, args, this.#dbIndex);
     if (denial !== null) {
       this.#context?.denied({ context: "lua", denial, found, args: stringsOf(args) });
       return errorFor.scriptNotPermitted(denial.text);

@@ -81,7 +81,7 @@ export function findIndex(context: DataContext, call: readonly string[], unknown
   indexes.setStrict(context.queryDefaults.isStrict);
   const index = indexes.find(context.dbIndex, call[1]!);
   if (index === undefined) throw new SearchError(unknown);
-  checkQuery(context, call, index.schema);
+  checkQuery(context, call, index);
   // A follower may run the script. The leader would not see that use, and would drop the index as idle.
   if (context.isForScript && index.schema.idleSecondsMax !== null)
     throw notSupported("a TEMPORARY index in a script");

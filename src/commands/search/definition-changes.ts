@@ -16,7 +16,7 @@ import { answeringErrors, type SearchCommand, searchCommand } from "./access.ts"
 import { isPinned } from "../../shard-state/pins.ts";
 import { isOnlyShard } from "../../shard-state/sharded-cluster.ts";
 import { recordSkipped } from "../../search/skipped-keys.ts";
-import { databaseOf } from "../../search/index-names.ts";
+import { databaseOf, resolveName, storedName } from "../../search/index-names.ts";
 
 export interface Change {
   /** A null `text` deletes the definition. */
@@ -48,6 +48,18 @@ export function definitionCommand({ changeOf, ...facts }: DefinitionCommand): Da
     usesAllKeys: "shard",
     changesAllShards: true,
     conditional: checkedOnAllShards,
+    // A part runs without a check, and a gateway could ignore the reply to RAFT.INDEXCHECK.
+    permitsGateway(args, rights, dbIndex) {
+      const { definitions } = rights.keyspace;
+      const { namedIndexes } = facts;
+      const names =
+        namedIndexes === "new"
+          ? [storedName(dbIndex, args[1]!)]
+          : (namedIndexes?.(args) ?? [args[1]!]).flatMap(
+              (given) => resolveName(definitions, dbIndex, given) ?? [],
+            );
+      return rights.hasUser && names.every((name) => rights.mayRun({ args, dbIndex: databaseOf(name) }));
+    },
     run(context, args) {
       const change = changeOf(context, args);
       apply(context, change);
@@ -85,7 +97,7 @@ export const indexCheckCommand = dataCommand({
   usesAllKeys: "shard",
   arity: -3,
   syntax: "argument...",
-  permitsGateway: (args, rights) => rights.mayRun(args.slice(1)),
+  permitsGateway: (args, rights, dbIndex) => rights.mayRun({ args: args.slice(1), dbIndex }),
   run: answeringErrors((context, [, ...args]) => {
     const changeOf = changesOf.get(args[0]!.toLowerCase());
     const found = context.commands.lookup(args);

@@ -18,7 +18,7 @@ import { slotOfKey } from "../../shard-state/pins.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type Change, definitionCommand } from "./definition-changes.ts";
-import { checkChange } from "./permissions.ts";
+import { checkChange, type DefinedIndex } from "./permissions.ts";
 import { checkCount, checkFieldCount } from "./definition-limits.ts";
 import { skippedVersionOf } from "../../search/skipped-keys.ts";
 import { isOnlyShard } from "../../shard-state/sharded-cluster.ts";
@@ -43,7 +43,7 @@ const create = definitionCommand({
     const definition = definitionOf(args, "[]", rules);
     const schema = schemaOf(definition)!;
     // The index's keys are deleted with it.
-    checkChange(context, ["ft.create", given], schema, schema.idleSecondsMax !== null);
+    checkChange(context, ["ft.create", given], { name, schema }, schema.idleSecondsMax !== null);
     if (schema.idleSecondsMax !== null && !isOnlyShard(context.keyspace.shard) && context.part === null)
       throw notSupported("TEMPORARY with several shards");
     checkCount(context.keyspace, "index");
@@ -149,12 +149,6 @@ export const searchDefinitionCommands: readonly DataCommand[] = [
   aliasDelete,
 ];
 
-interface DefinedIndex {
-  /** Its stored name. */
-  readonly name: string;
-  readonly schema: Schema;
-}
-
 /** By its name or an alias. Throws SearchError unless it exists and the caller may run `call` on it. */
 export function definedIndex(context: DataContext, call: readonly string[], given: string): DefinedIndex {
   return checkedIndex(
@@ -179,7 +173,7 @@ function checkedIndex(
         ? searchErrors.nothingToDrop
         : searchErrors.unknownIndex(given),
     );
-  checkChange(context, call, schema);
+  checkChange(context, call, { name, schema });
   return { name, schema };
 }
 
@@ -221,7 +215,7 @@ function documentsToDelete(
   const { pins, shard } = context.keyspace;
   const database = context.keyspace.db(dbIndex);
   const tooLarge = searchErrors.dropTooLarge(dropVisitedKeysMax, dropDeletedKeysMax);
-  checkChange(context, call, schema, true);
+  checkChange(context, call, { name, schema }, true);
   if (database.size > dropVisitedKeysMax) throw new SearchError(tooLarge);
   const keys: string[] = [];
   for (const entry of database.listing.entries()) {

@@ -13,6 +13,7 @@ import { mayBeNode } from "../raft/known-nodes.ts";
 export const delegatedQueryCommand = localCommand({
   ...raftFacts,
   name: "raft.query",
+  databases: "all",
   needsData: true,
   since: "0.15.0",
   summary: "Internal: answers a query in the place of the leader.",

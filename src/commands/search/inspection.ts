@@ -47,8 +47,9 @@ export const searchInspectionCommands: readonly DataCommand[] = [ftInfoCommand, 
 export function indexNamesFor(context: DataContext): string[] {
   if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
   const permitted = indexesOf(context.keyspace).all.filter(
-    ({ dbIndex, schema }) =>
-      (dbIndex === 0 || dbIndex === context.dbIndex) && isPermitted(context, ["ft._list"], schema, false),
+    ({ dbIndex, name, schema }) =>
+      (dbIndex === 0 || dbIndex === context.dbIndex) &&
+      isPermitted(context, ["ft._list"], { name, schema }, false),
   );
   return [...new Set(permitted.map(({ name }) => givenName(name)))].sort();
 }

@@ -1,4 +1,5 @@
-// Who may use an index. The keys with its prefixes count as keys of the command, so one selector must allow the command and all of them.
+// Who may use an index. The keys with its prefixes count as keys of the command, so one selector must allow the command, all of them and
+// the index's database, which need not be the selected one.
 // Each `call` is a command's name and at least its first argument, which a rule such as `+ft.search|products` names.
 
 import { rulesAt } from "../../base/level-rules.ts";
@@ -8,18 +9,36 @@ import { SearchError } from "../../search/limits.ts";
 import { type Schema, schemaOf } from "../../search/schema.ts";
 import { selectorsAllowing } from "../../engine/permissions/permission.ts";
 import type { Selector } from "../../engine/permissions/selector.ts";
-import { defaultUserName } from "../../engine/permissions/user.ts";
+import { defaultUserName, type User } from "../../engine/permissions/user.ts";
 import { restrictedUser, usersOf } from "../../engine/permissions/users.ts";
 import { indirectDenial } from "../../engine/call-report.ts";
 import type { DataContext, LocalContext } from "../../engine/context.ts";
 import type { DataCommand } from "../../engine/command.ts";
-import { resolveName } from "../../search/index-names.ts";
+import { databaseOf, givenName, resolveName, storedName } from "../../search/index-names.ts";
 
 type Asker = Pick<DataContext, "commands" | "dbIndex" | "isLogged" | "keyspace" | "user">;
 
+/** An index by its stored name. */
+export interface DefinedIndex {
+  readonly name: string;
+  readonly schema: Schema;
+}
+
 /** Throws SearchError unless the caller may read the index's keys with that command. */
-export function checkQuery(context: DataContext, call: readonly string[], schema: Schema): void {
-  if (!isPermitted(context, call, schema, false)) deny(context, call, searchErrors.noPermission);
+export function checkQuery(context: DataContext, call: readonly string[], index: DefinedIndex): void {
+  checkDatabase(context, call, index);
+  if (!isPermitted(context, call, index, false)) deny(context, call, searchErrors.noPermission);
+}
+
+function checkDatabase(context: DataContext, call: readonly string[], { name }: DefinedIndex): void {
+  const user = restrictedAsker(context);
+  if (
+    user?.hasDatabaseRules !== true ||
+    selectorsAllowing(user, context.commands, call, databaseOf(name)).length > 0
+  )
+    return;
+  context.denied(indirectDenial(call[0]!, givenName(name), "database"));
+  throw new SearchError(errors.noPermissionForDatabase);
 }
 
 function deny(context: DataContext, call: readonly string[], error: string): never {
@@ -31,14 +50,17 @@ function deny(context: DataContext, call: readonly string[], error: string): nev
 export function checkChange(
   context: DataContext,
   call: readonly string[],
-  schema: Schema,
+  index: DefinedIndex,
   deletesKeys = false,
 ): void {
   // A committed part of a change on all shards was checked when it was prepared, and must not fail on some of them.
   if (context.part !== null) return;
-  const needsWrite = context.keyspace.rules.needsIndexWriteAccess;
-  if (!needsWrite) checkQuery(context, call, schema);
-  if ((needsWrite || deletesKeys) && !isPermitted(context, call, schema, true))
+  const { needsIndexWriteAccess: needsWrite, restrictsDatabases } = context.keyspace.rules;
+  // The node drops a temporary index, whatever the user `default` may do.
+  if (restrictsDatabases && context.caller.isNode === true) return;
+  checkDatabase(context, call, index);
+  if (!needsWrite) checkQuery(context, call, index);
+  if ((needsWrite || deletesKeys) && !isPermitted(context, call, index, true))
     deny(context, call, errors.noPermissionForKey);
 }
 
@@ -51,7 +73,9 @@ export function checkCursor(
   const name = definitions && resolveName(definitions, dbIndex, indexName);
   const schema = name === undefined ? null : schemaOf(definitions!.get("index", name)!);
   const user = server.access.user(client.user);
-  const selectors = user === undefined ? [] : selectorsAllowing(user, commands, ["ft.aggregate", indexName]);
+  const database = name === undefined ? dbIndex : databaseOf(name);
+  const selectors =
+    user === undefined ? [] : selectorsAllowing(user, commands, ["ft.aggregate", indexName], database);
   if (!selectors.some((selector) => covers(selector, schema?.prefixes ?? [""], false)))
     throw new SearchError(searchErrors.noPermission);
 }
@@ -65,30 +89,37 @@ export function deniedIndexOf(
   const { definitions, level } = asker.keyspace;
   const deletesKeys = command.changesUnnamedKeys?.(args) === true;
   const writes = asker.isLogged && (deletesKeys || rulesAt(level).needsIndexWriteAccess);
-  const isDenied = (definition: string | undefined): boolean => {
+  const isDenied = (name: string, definition = definitions.get("index", name)): boolean => {
     const schema = definition === undefined ? null : schemaOf(definition);
-    return schema !== null && !isPermitted(asker, args, schema, writes);
+    return schema !== null && !isPermitted(asker, args, { name, schema }, writes);
   };
-  if (command.namedIndexes === "new") return isDenied(JSON.stringify([args.slice(2)])) ? args[1] : undefined;
+  if (command.namedIndexes === "new")
+    return isDenied(storedName(asker.dbIndex, args[1]!), JSON.stringify([args.slice(2)]))
+      ? args[1]
+      : undefined;
   const names = command.namedIndexes?.(args) ?? args.slice(1, 2);
-  return names.find((given) =>
-    isDenied(definitions.get("index", resolveName(definitions, asker.dbIndex, given) ?? given)),
-  );
+  return names.find((given) => isDenied(resolveName(definitions, asker.dbIndex, given) ?? given));
 }
 
 /** Whether the caller may read all keys with the index's prefixes with that command, and with `writes` change them. */
 export function isPermitted(
   context: Asker,
   call: readonly string[],
-  { prefixes }: Schema,
+  { name, schema: { prefixes } }: DefinedIndex,
   writes: boolean,
 ): boolean {
   const { commands, isLogged, keyspace } = context;
-  const user = restrictedUser(context.user || defaultUserName, usersOf(keyspace.definitions, commands));
+  const user = restrictedAsker(context);
   if (user === null) return true;
   if (isLogged && !keyspace.rules.needsOneSelector)
     return prefixes.every((prefix) => user.selectors.some((selector) => covers(selector, [prefix], writes)));
-  return selectorsAllowing(user, commands, call).some((selector) => covers(selector, prefixes, writes));
+  return selectorsAllowing(user, commands, call, databaseOf(name)).some((selector) =>
+    covers(selector, prefixes, writes),
+  );
+}
+
+function restrictedAsker({ commands, keyspace, user }: Asker): User | null {
+  return restrictedUser(user || defaultUserName, usersOf(keyspace.definitions, commands));
 }
 
 function covers(selector: Selector, prefixes: readonly string[], writes: boolean): boolean {

@@ -79,11 +79,11 @@ export const searchPartCommand = dataCommand({
   followsEviction: true,
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
-  permitsGateway(all, rights) {
+  permitsGateway(all, rights, dbIndex) {
     const commandAt = commandAtIn(all);
     return (
       (commandAt === defaultsAt || JSON.parse(all[defaultsAt]!) !== null) &&
-      rights.mayRun(all.slice(commandAt))
+      rights.mayRun({ args: all.slice(commandAt), dbIndex })
     );
   },
   // FT.INFO does not wait for an index that is being built.

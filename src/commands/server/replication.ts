@@ -80,6 +80,7 @@ function applyHandshakeOption(handshake: ReplicaHandshake, option: string, value
 const sync = localCommand({
   ...facts,
   name: "sync",
+  databases: "all",
   needsData: true,
   onGateway: "refused",
   summary: "Sends a Redis replica all data, and then every write.",
@@ -95,6 +96,7 @@ const sync = localCommand({
 const partialSync = localCommand({
   ...facts,
   name: "psync",
+  databases: "all",
   needsData: true,
   onGateway: "refused",
   summary: "Sends a Redis replica all data or only what it has missed, and then every write.",

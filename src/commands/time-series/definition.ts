@@ -71,7 +71,7 @@ export function mayUseKeys(
   if (keys.length === 0 || caller.isNode === true) return true;
   const user = restrictedUser(context.user || defaultUserName, usersOf(keyspace.definitions, commands));
   if (user === null) return true;
-  const selectors = selectorsAllowing(user, commands, call);
+  const selectors = selectorsAllowing(user, commands, call, context.dbIndex);
   if (selectors.some((selector) => keys.every((key) => selector.allowsKey(key, use)))) return true;
   const denied = keys.find((key) => selectors[0]?.allowsKey(key, use) !== true)!;
   context.denied(indirectDenial(call[0]!.toLowerCase(), denied));

@@ -112,7 +112,7 @@ function runCalls(
   const budget = new TransactionBudget(context);
   for (const calls = new CallCursor(args, from); calls.next();) {
     const inner = innerViews.partOf(args, calls.from, calls.to - calls.from);
-    const command = permittedCommand(context, inner, mayWrite);
+    const command = permittedCommand(context, inner, calls.dbIndex, mayWrite);
     if (typeof command === "string") reply.error(command);
     else budget.execute({ command, args: inner }, calls.dbIndex, reply);
   }
@@ -123,6 +123,7 @@ function runCalls(
 function permittedCommand(
   context: DataContext,
   args: GivenArguments,
+  dbIndex: number,
   mayWrite: boolean,
 ): DataCommand | string {
   const { commands, keyspace } = context;
@@ -133,7 +134,7 @@ function permittedCommand(
     return errorFor.unknownCommand(stringsOf(args));
   // A command before this one may have changed what the caller may do.
   const restricted = restrictedCaller(context);
-  const denial = restricted === null ? null : denialFor(restricted, found, args);
+  const denial = restricted === null ? null : denialFor(restricted, found, args, dbIndex);
   if (denial === null) return command;
   context.denied({ context: "multi", denial, found, args: stringsOf(args) });
   return errorFor.permissionLost(denial.reason);

@@ -36,7 +36,7 @@ const facts = {
   ignoresValues: true,
   keys: ["RO"],
   syntax: "key...",
-  permitsGateway: (args, rights) => args.slice(1).every((key) => rights.mayName(key)),
+  permitsGateway: (args, rights, dbIndex) => args.slice(1).every((key) => rights.mayName({ dbIndex, key })),
 } as const satisfies Partial<Declaration<DataCommand>>;
 
 const versionsCommand = dataCommand({

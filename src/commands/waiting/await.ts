@@ -83,7 +83,7 @@ export const lastIdCommand = dataCommand({
   keys: ["RO"],
   complexity: "O(1)",
   syntax: "key",
-  permitsGateway: (args, rights) => rights.mayName(args[1]!),
+  permitsGateway: (args, rights, dbIndex) => rights.mayName({ dbIndex, key: args[1]! }),
   run({ db, reply }, args) {
     const entry = db.peek(args[1]!, true);
     const value = entry?.type === "stream" ? entry.value : null;

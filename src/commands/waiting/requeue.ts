@@ -22,10 +22,11 @@ export const requeueCommand = dataCommand({
   arity: -4,
   syntax: "count:int text... command argument...",
   innerCall: requeuedCall,
-  permitsGateway(args, rights) {
+  permitsGateway(args, rights, dbIndex) {
     const call = requeuedCall(args);
     const command = rights.commands.match(call)?.command;
-    if (command?.scope !== "data" || command.requeue === undefined || !rights.mayRun(call)) return false;
+    if (command?.scope !== "data" || command.requeue === undefined || !rights.mayRun({ args: call, dbIndex }))
+      return false;
     // The reply of a pop begins with the key to which the elements return. A move takes its keys from the call.
     return command.pop === undefined || keysOf(command, call).some((at) => call[at] === args[2]);
   },

@@ -111,7 +111,7 @@ export const readyCommand = dataCommand({
   keys: ["RO"],
   complexity: "O(1)",
   syntax: "key id",
-  permitsGateway: (args, rights) => rights.mayName(args[1]!),
+  permitsGateway: (args, rights, dbIndex) => rights.mayName({ dbIndex, key: args[1]! }),
   run({ db, keyspace: { shard }, reply }, [, key = "", id = ""]) {
     if (db.peek(key, true) === undefined) return reply.integer(readiness.nothing);
     const isOwn = shard?.transactions.prepared.get(id)?.keys[0] === key;

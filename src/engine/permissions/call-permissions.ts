@@ -36,7 +36,7 @@ export class CallPermissions {
     const found = this.#commands.lookup(args);
     // An internal command checks the client's commands that it carries.
     if (found.kind === "error" || found.isForNodes) return null;
-    const denial = denialFor(this.#restricted, found, args);
+    const denial = denialFor(this.#restricted, found, args, call.dbIndex);
     return denial === null ? null : { context: "toplevel", denial, found, args: call.args };
   }
 }

@@ -4,14 +4,14 @@
 import { shortened } from "../../base/byte-strings.ts";
 
 /** `auth`: a wrong name or password. */
-export type DenialKind = "command" | "key" | "channel" | "auth";
+export type DenialKind = "command" | "key" | "channel" | "database" | "auth";
 
 /** What was refused, to whom. */
 export interface DeniedAttempt {
   readonly kind: DenialKind;
   /** Where the command stood. */
   readonly context: "toplevel" | "multi" | "lua";
-  /** The command, key or channel. */
+  /** The command, key, channel or database. */
   readonly object: string;
   readonly user: string;
   /** The line of CLIENT LIST. */

@@ -1,21 +1,24 @@
-// Whether a user may run a command with its arguments. One of the user's selectors must allow the command, each of its keys and
-// each of its channels.
+// Whether a user may run a command with its arguments. One of the user's selectors must allow the command, each of its keys, channels
+// and databases.
 
 import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import type { DatabaseUse } from "../command.ts";
 import type { KeySpec } from "../key-specs.ts";
 import { hasHiddenKeys, keysOfSpec } from "../keys-of.ts";
 import type { CommandTable, FoundCommand } from "../table.ts";
 import { channelsOf } from "./channels.ts";
+import type { Databases } from "./database-set.ts";
+import { databasesOf, noDatabases } from "./databases.ts";
 import type { KeyUse, Selector } from "./selector.ts";
 import type { User } from "./user.ts";
 
 /** Why a command is not allowed. `pattern`: it would read keys that its arguments do not name, and not all may be read. */
-export type DenialReason = "command" | "key" | "channel" | "pattern";
+export type DenialReason = "command" | "key" | "channel" | "database" | "pattern";
 
 export interface Denial {
   readonly reason: DenialReason;
-  /** Of the key or the channel in the arguments; 0 for the command itself. */
+  /** Of the key, the channel or the database in the arguments; 0 for the command itself. */
   readonly position: number;
   /** The error reply. */
   readonly text: string;
@@ -28,19 +31,26 @@ interface Objection {
 }
 
 /** If several selectors object, the client is told the objection that is last in this order, and then the one at the highest position. */
-const order: readonly DenialReason[] = ["command", "key", "channel"];
+const order: readonly DenialReason[] = ["database", "command", "key", "channel"];
 
 const deniedCommand: Objection = { reason: "command", position: 0 };
+const leastObjection: Objection = { reason: "database", position: 0 };
 const anyUse: KeyUse = { reads: true, writes: true };
 
-/** Why `user` may not run this command, or null when nothing is against it. For most permitted calls it allocates nothing. */
-export function denialFor(user: User, found: FoundCommand, args: GivenArguments): Denial | null {
+/** Why `user` may not run this command while `dbIndex` is selected, or null when nothing is against it. For most permitted calls it allocates nothing. */
+export function denialFor(
+  user: User,
+  found: FoundCommand,
+  args: GivenArguments,
+  dbIndex: number,
+): Denial | null {
   let isAllowed = false;
-  let worst = deniedCommand;
-  const { selectors } = user;
+  let worst = leastObjection;
+  const { definitions, selectors } = user;
+  const uses = user.hasDatabaseRules ? databasesOf(found.command, args, dbIndex, definitions) : noDatabases;
   for (let at = 0; at < selectors.length; at++) {
     const selector = selectors[at]!;
-    const objection = objectionOf(selector, found, args);
+    const objection = objectionToDatabases(selector, uses) ?? objectionOf(selector, found, args);
     if (objection !== null) {
       if (isFurther(objection, worst)) worst = objection;
       continue;
@@ -56,13 +66,27 @@ export function denialFor(user: User, found: FoundCommand, args: GivenArguments)
 }
 
 /**
- * The selectors that allow a command, given by its full name and its arguments. For the keys that the command reaches without naming
- * them, only these count: as for named keys, one selector must allow both the command and all keys.
+ * The selectors that allow a command, given by its full name and its arguments, in those databases. For the keys that the command
+ * reaches without naming them, only these count: as for named keys, one selector must allow both the command and all keys.
  */
-export function selectorsAllowing(user: User, table: CommandTable, call: readonly string[]): Selector[] {
+export function selectorsAllowing(
+  user: User,
+  table: CommandTable,
+  call: readonly string[],
+  databases: Databases,
+): Selector[] {
   const fullName = call[0]!.toLowerCase();
   const command = table.find(fullName)!;
-  return user.selectors.filter(({ commands }) => commands.allows({ fullName, command }, call));
+  return user.selectors.filter(
+    (selector) =>
+      selector.databases.allows(databases) && selector.commands.allows({ fullName, command }, call),
+  );
+}
+
+function objectionToDatabases({ databases }: Selector, uses: readonly DatabaseUse[]): Objection | null {
+  for (let at = 0; at < uses.length; at++)
+    if (!databases.allows(uses[at]!.databases)) return { reason: "database", position: uses[at]!.position };
+  return null;
 }
 
 function objectionOf(selector: Selector, found: FoundCommand, args: GivenArguments): Objection | null {
@@ -120,7 +144,19 @@ function hiddenKeysOption(
   return null;
 }
 
+/** The object of a denial, as ACL LOG shows it. */
+export function deniedObjectOf(
+  { position, reason }: Objection,
+  fullName: string,
+  args: readonly string[],
+): string {
+  return reason === "command" || (reason === "database" && position === 0)
+    ? fullName
+    : (args[position] ?? "");
+}
+
 function denialText(user: User, { fullName }: FoundCommand, reason: DenialReason): string {
   if (reason === "command") return errorFor.noPermissionForCommand(user.name, fullName);
+  if (reason === "database") return errors.noPermissionForDatabase;
   return reason === "key" ? errors.noPermissionForKey : errors.noPermissionForChannel;
 }

@@ -1,4 +1,4 @@
-// One set of permissions of a user: commands, together with the keys and channels that they may name. A user has one, and may
+// One set of permissions of a user: commands, together with the keys, channels and databases that they may use. A user has one, and may
 // have more of them; a command is allowed when one of them allows all of it.
 
 import { asString, type ByteString, startsWith } from "../../base/byte-range.ts";
@@ -6,6 +6,7 @@ import { matchesGlob } from "../../base/glob.ts";
 import type { RuleProblem } from "../../resp/errors.ts";
 import type { CommandTable } from "../table.ts";
 import { CommandSet } from "./command-set.ts";
+import { DatabaseSet, isDatabaseRule } from "./database-set.ts";
 
 /** Keys that may be read, written, or both. */
 interface KeyPattern {
@@ -22,9 +23,10 @@ export interface KeyUse {
   readonly writes: boolean;
 }
 
-/** Begins with nothing allowed. */
+/** Begins with no command, key or channel, and with all databases. */
 export class Selector {
   readonly commands = new CommandSet();
+  readonly databases = new DatabaseSet();
   #allKeys = false;
   #allChannels = false;
   readonly #keys: KeyPattern[] = [];
@@ -43,7 +45,7 @@ export class Selector {
 
   /** Everything is allowed. */
   get isUnrestricted(): boolean {
-    return this.#allKeys && this.#allChannels && this.commands.isAll;
+    return this.#allKeys && this.#allChannels && this.commands.isAll && this.databases.allows("all");
   }
 
   /** As rules, separated by spaces. */
@@ -58,9 +60,19 @@ export class Selector {
 
   /** The rules that lead here from a new selector, separated by spaces. */
   get text(): string {
+    return this.textOf(this.databases.isLimited);
+  }
+
+  /** As `text`, with or without the rule about databases. */
+  textOf(namesDatabases: boolean): string {
     const keys = this.keysText;
     const channels = this.channelsText;
-    const parts = [keys, this.#allChannels ? channels : `resetchannels ${channels}`, this.commands.text];
+    const parts = [
+      keys,
+      this.#allChannels ? channels : `resetchannels ${channels}`,
+      namesDatabases ? this.databases.text : "",
+      this.commands.text,
+    ];
     return parts
       .map((part) => part.trim())
       .filter((part) => part !== "")
@@ -95,7 +107,7 @@ export class Selector {
       case "-":
         return this.commands.apply(rule, table);
     }
-    return "syntax";
+    return isDatabaseRule(rule) ? this.databases.apply(rule) : "syntax";
   }
 
   /** Takes the rules of `text`, which another selector has given. */

@@ -6,8 +6,10 @@
 // user has `nopass` by then.
 
 import { splitArguments } from "../../base/split-arguments.ts";
+import type { Definitions } from "../../keyspace/definitions.ts";
 import { errorFor, errors, type RuleProblem } from "../../resp/errors.ts";
 import type { CommandTable } from "../table.ts";
+import { isDatabaseRule } from "./database-set.ts";
 import { includesHash, isPasswordHash, passwordHash } from "./password.ts";
 import { hasBlank, Selector } from "./selector.ts";
 
@@ -48,6 +50,8 @@ export class User {
   readonly #passwords = new Set<string>();
   /** The user's own permissions, then those in parentheses. */
   readonly selectors: Selector[] = [new Selector()];
+  /** Those that it was built from. They have the change feeds, whose streams need permission for all databases. */
+  definitions: Definitions | null = null;
 
   constructor(name: string) {
     this.name = name;
@@ -92,9 +96,10 @@ export class User {
     return [words.join(" "), ...this.selectors.map(({ text }) => text)].join(selectorSeparator);
   }
 
-  /** As rules in the order and form of ACL LIST. */
+  /** As rules in the order and form of ACL LIST: Valkey's if it has rules about databases, and else that of Redis 7.2. */
   get listedText(): string {
-    const [own, ...others] = this.selectors.map(({ text }) => text);
+    const { hasDatabaseRules } = this;
+    const [own, ...others] = this.selectors.map((selector) => selector.textOf(hasDatabaseRules));
     const words = [...this.flags, ...Array.from(this.passwords, (hash) => `#${hash}`), own];
     return [...words, ...others.map((text) => `(${text})`)].join(" ");
   }
@@ -109,6 +114,11 @@ export class User {
   /** All is allowed, whatever the command and its arguments. */
   get isUnrestricted(): boolean {
     return this.selectors.some(allowsEverything);
+  }
+
+  /** A selector has another rule about databases than `alldbs`. Builds below feature level 18 would ignore that rule. */
+  get hasDatabaseRules(): boolean {
+    return this.selectors.some(limitsDatabases);
   }
 
   /** Whether one logs in with this password. */
@@ -216,6 +226,19 @@ export class User {
   }
 }
 
+/** As `User.hasDatabaseRules`, for a `keptText`. */
+export function hasDatabaseRule(keptText: string): boolean {
+  return keptText.split(/[ \n]/).some(isDatabaseRule);
+}
+
+/** The first rule about databases, also within a selector, among rules that `applyAll` has taken. */
+export function databaseRuleIn(rules: readonly string[]): string | undefined {
+  const merged = mergeSelectors(rules);
+  return (typeof merged === "string" ? [] : merged)
+    .flatMap((rule) => (rule.startsWith("(") ? (splitArguments(rule.slice(1, -1)) ?? []) : [rule]))
+    .find(isDatabaseRule);
+}
+
 /** The rules with each selector in one piece, also where its parentheses are arguments apart; else an error reply. */
 function mergeSelectors(rules: readonly string[]): readonly string[] | string {
   const merged: string[] = [];
@@ -233,6 +256,10 @@ function mergeSelectors(rules: readonly string[]): readonly string[] | string {
     }
   }
   return open === null ? merged : errorFor.selectorUnmatched(open.start);
+}
+
+function limitsDatabases(selector: Selector): boolean {
+  return selector.databases.isLimited;
 }
 
 function allowsEverything(selector: Selector): boolean {

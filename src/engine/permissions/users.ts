@@ -55,7 +55,10 @@ export class Users {
   }
 
   #build(name: string, text: string | undefined): User {
-    return text === undefined ? User.initial(name, this.#table) : User.fromKeptText(name, text, this.#table);
+    const user =
+      text === undefined ? User.initial(name, this.#table) : User.fromKeptText(name, text, this.#table);
+    user.definitions = this.#definitions;
+    return user;
   }
 }
 

@@ -48,6 +48,11 @@ export class Transaction {
     return this.#queuedBytes;
   }
 
+  /** The database for which the next command needs permission. `selected` is the connection's, which as in Valkey counts again once a command was refused. */
+  nextDatabase(selected: number): number {
+    return this.isOpen && !this.isDoomed ? this.#dbIndex : selected;
+  }
+
   open(dbIndex: number): void {
     this.isOpen = true;
     this.#dbIndex = dbIndex;

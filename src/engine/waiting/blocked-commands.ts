@@ -142,13 +142,13 @@ export class BlockedCommands {
 function denialOfWaiter(
   { definitions, level }: Keyspace,
   commands: CommandTable,
-  { caller, isShared, wait }: Waiter,
+  { caller, dbIndex, isShared, wait }: Waiter,
   found: FoundCommand,
 ): Denial | null {
   if (isShared && !rulesAt(level).checksWaiterPermissions) return null;
   // The log does not name the default user.
   const user = restrictedUser(caller.user || defaultUserName, usersOf(definitions, commands));
-  return user === null ? null : denialFor(user, found, wait.args);
+  return user === null ? null : denialFor(user, found, wait.args, dbIndex);
 }
 
 /**

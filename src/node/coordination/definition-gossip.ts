@@ -2,13 +2,19 @@
 // change passes it on too, so all shards converge even if the shard where the change was made is gone. A shard without slots also
 // gets the cluster-wide options, once.
 
+import { ruleLevels } from "../../base/level-rules.ts";
 import { inheritArgs } from "../../commands/server/settings.ts";
 import { type CallOutcome } from "../../engine/slots/call-outcome.ts";
 import { errorReply } from "../../engine/slots/encoded-replies.ts";
 import { isSearchKind } from "../../keyspace/definitions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
-import { changesAfter, defineCommand, definitionWords } from "../../shard-entries/definition-entries.ts";
+import {
+  changesAfter,
+  defineCommand,
+  definitionWords,
+  isTooNewFor,
+} from "../../shard-entries/definition-entries.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import { askAs, type LeadingMember, ownClientOf } from "../../engine/requests/own-call.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
@@ -150,6 +156,7 @@ export class DefinitionGossip {
     const { words, revision } = changesAfter(keyspace, sync.revision);
     const args = [defineCommand.name, "hear", ...words];
     sync.isBusy = true;
+    if (isTooNewFor(keyspace, id, words)) return this.#holdBack(id, sync);
     this.#options.calls.relay({ shardId: id, args }, (answer, failures) => {
       const isOlder = failures.some(isOfOlderBuild);
       sync.isOlder = isOlder && answer === null;
@@ -164,7 +171,21 @@ export class DefinitionGossip {
     });
   }
 
-  #warn(id: ShardId, sync: SyncState): void {
+  /** The shard stays behind, and so gets no first slots, until its feature level has risen or is known. */
+  #holdBack(id: ShardId, sync: SyncState): void {
+    sync.isOlder = false;
+    this.#warn(
+      id,
+      sync,
+      `some users are restricted to databases, which needs feature level ${ruleLevels.restrictsDatabases}; upgrade it`,
+    );
+    this.#options.clock.after(retryMs, () => {
+      sync.isBusy = false;
+      this.poll();
+    });
+  }
+
+  #warn(id: ShardId, sync: SyncState, cause?: string): void {
     const { clock, logger } = this.#options;
     sync.behindMs ??= clock.monotonicMs();
     if (sync.hasWarned || clock.monotonicMs() - sync.behindMs < warningMs) return;
@@ -172,7 +193,7 @@ export class DefinitionGossip {
     const reason = sync.isOlder
       ? "it runs an older vlot; upgrade it"
       : "none of its nodes has accepted the update; check them with vlot doctor";
-    logger.warning(`Shard ${id} still has outdated ACL users and functions: ${reason}`);
+    logger.warning(`Shard ${id} still has outdated ACL users and functions: ${cause ?? reason}`);
   }
 }
 
@@ -208,6 +229,7 @@ export function pushUsers(
   // A node that hangs must not use up the time, so each round begins with another node and does not wait for the round before.
   const send = (round: number): void => {
     for (const id of open) {
+      if (isTooNewFor(keyspace, id, words)) continue;
       const nodes = shard.remoteShards.get(id)?.nodes ?? [];
       const first = round % Math.max(1, nodes.length);
       const call = { shardId: id, nodes: [...nodes.slice(first), ...nodes.slice(0, first)], args };

@@ -144,7 +144,7 @@ export class AccessControl implements AccessPort {
     const call = ["raft.peer"];
     const found = this.#options.commands.lookup([...call, "", "", "", "", ""]);
     return (
-      !this.passwordRequired && found.kind === "command" && denialFor(this.#default, found, call) === null
+      !this.passwordRequired && found.kind === "command" && denialFor(this.#default, found, call, 0) === null
     );
   }
 
@@ -201,17 +201,20 @@ export class AccessControl implements AccessPort {
     { user, isUser, isNode }: ClientIdentity,
     found: FoundCommand,
     args: GivenArguments,
+    dbIndex: number,
   ): Denial | null {
     if (isNode && this.#isForNodes(user, found)) return null;
     // One that is not there may do nothing.
-    return denialFor((isUser ? this.user(user) : undefined) ?? new User(user), found, args);
+    return denialFor((isUser ? this.user(user) : undefined) ?? new User(user), found, args, dbIndex);
   }
 
   /** Whether a user of this name may run the command. Nothing is noted: nobody has tried. */
-  allows(name: string, args: readonly string[]): boolean {
+  allows(name: string, args: readonly string[], dbIndex = 0): boolean {
     const user = this.user(name);
     const found = this.#options.commands.lookup(args);
-    return user?.isEnabled === true && found.kind === "command" && denialFor(user, found, args) === null;
+    return (
+      user?.isEnabled === true && found.kind === "command" && denialFor(user, found, args, dbIndex) === null
+    );
   }
 
   /** Besides what nodes need it is the way back in when nobody is left who may define users. */

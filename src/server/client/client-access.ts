@@ -2,7 +2,7 @@
 // `default` needs a password, a connection that has not logged in may do nothing.
 
 import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
-import type { Denial } from "../../engine/permissions/permission.ts";
+import { type Denial, deniedObjectOf } from "../../engine/permissions/permission.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { Call } from "../../engine/call.ts";
 import type { ReportedDenial } from "../../engine/call-report.ts";
@@ -111,7 +111,8 @@ export class ClientAccess implements ClientAccessPort {
     if (this.isUnrestricted && !found.isForNodes) return null;
     if (!this.isLoggedIn) return found.command.flags.includes("no_auth") ? null : errors.noAuth;
     if (found.isForNodes) return errorFor.unknownCommand(stringsOf(args));
-    const denial = this.#access.denialFor(this.#identity, found, args);
+    const { dbIndex, transaction } = this.#client;
+    const denial = this.#access.denialFor(this.#identity, found, args, transaction.nextDatabase(dbIndex));
     if (denial !== null && isTold) this.#note(denial, found, stringsOf(args));
     return denial?.text ?? (this.#mustWait(found) ? errors.noAuth : null);
   }
@@ -126,18 +127,18 @@ export class ClientAccess implements ClientAccessPort {
   }
 
   /** As `refusalOf`, for a data command that was allowed before it waited on this node. */
-  refusalAfterWait({ args }: Pick<Call, "args">): string | null {
+  refusalAfterWait({ args, dbIndex }: Pick<Call, "args" | "dbIndex">): string | null {
     if (this.isUnrestricted) return null;
     const found = this.#client.context.commands.lookup(args);
     if (found.kind === "error" || found.isForNodes) return null;
-    const denial = this.#access.denialFor(this.#identity, found, args);
+    const denial = this.#access.denialFor(this.#identity, found, args, dbIndex);
     if (denial !== null) this.#note(denial, found, args);
     return denial?.text ?? null;
   }
 
   /** As `refusalOf`, for a command that was allowed when it was queued for EXEC. */
   refusalAtExec(found: FoundCommand, args: readonly string[]): string | null {
-    const denial = this.#access.denialFor(this.#identity, found, args);
+    const denial = this.#access.denialFor(this.#identity, found, args, this.#client.dbIndex);
     if (denial === null) return null;
     this.#note(denial, found, args, "multi");
     return errorFor.permissionLost(denial.reason);
@@ -154,9 +155,10 @@ export class ClientAccess implements ClientAccessPort {
     for (const denial of denials) this.#access.noteDenial(this.#client, { ...denial, user: this.user });
   }
 
-  #note({ reason, position }: Denial, found: FoundCommand, args: readonly string[], context?: "multi"): void {
+  #note(denial: Denial, found: FoundCommand, args: readonly string[], context?: "multi"): void {
+    const { reason } = denial;
     if (reason === "pattern") return;
-    const object = reason === "command" ? found.fullName : (args[position] as string);
+    const object = deniedObjectOf(denial, found.fullName, args);
     this.#access.noteDenial(this.#client, { kind: reason, object, user: this.user, context });
   }
 

@@ -370,6 +370,7 @@ function stats(statistics: Statistics, keys: KeyspaceStatus, figures: ServerFigu
     ["acl_access_denied_cmd", statistics.denied.command],
     ["acl_access_denied_key", statistics.denied.key],
     ["acl_access_denied_channel", statistics.denied.channel],
+    ["acl_access_denied_db", statistics.denied.database],
     ["lost_log_lines", figures.lostLogLines],
     ["recent_plain_client_redirects", figures.recentPlainRedirects],
   ];

@@ -54,7 +54,7 @@ export class Statistics {
   partialSyncs = 0;
   refusedPartialSyncs = 0;
   /** Refused for want of permission, and wrong logins. */
-  readonly denied: Record<DenialKind, number> = { auth: 0, command: 0, key: 0, channel: 0 };
+  readonly denied: Record<DenialKind, number> = { auth: 0, command: 0, key: 0, channel: 0, database: 0 };
   commandsProcessed = 0;
   netInputBytes = 0;
   netOutputBytes = 0;
@@ -122,7 +122,7 @@ export class Statistics {
     this.fullSyncs = 0;
     this.partialSyncs = 0;
     this.refusedPartialSyncs = 0;
-    Object.assign(this.denied, { auth: 0, command: 0, key: 0, channel: 0 });
+    Object.assign(this.denied, { auth: 0, command: 0, key: 0, channel: 0, database: 0 });
     this.commandsProcessed = 0;
     this.netInputBytes = 0;
     this.netOutputBytes = 0;

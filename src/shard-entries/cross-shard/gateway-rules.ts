@@ -23,18 +23,18 @@ import {
 } from "./messages.ts";
 import { userOfPart } from "./stored-parts.ts";
 
-/** For a request that begins with the keys that it waits for. */
-export function permitsUsedKeys(args: readonly string[], rights: GatewayRights): boolean {
+/** For a request that begins with the keys that it waits for, which it looks up in its own database. */
+export function permitsUsedKeys(args: readonly string[], rights: GatewayRights, dbIndex: number): boolean {
   const reader = new TextReader(args, 2);
   const { keys } = readUsedKeys(reader);
-  return reader.isValid && rights.hasUser && keys.every(({ key }) => rights.mayName(key));
+  return reader.isValid && rights.hasUser && keys.every(({ key }) => rights.mayName({ dbIndex, key }));
 }
 
 /** For RAFT.READ. */
 export function permitsRead(args: readonly string[], rights: GatewayRights): boolean {
   const reader = new TextReader(args, 2);
   const { calls } = readOpening(reader);
-  return reader.isValid && calls.every((call) => rights.mayCarry(call.args));
+  return reader.isValid && calls.every((call) => rights.mayCarry(call));
 }
 
 /** For RAFT.PREPARE. */
@@ -47,9 +47,9 @@ export function permitsPrepare(args: readonly string[], rights: GatewayRights): 
     reader.isAtEnd &&
     rights.hasUser &&
     Math.max(trialAtMs, prepare.stubRequest?.asOfMs ?? 0) <= rights.clockMsMax &&
-    [...calls, ...probes].every((call) => rights.mayCarry(call.args)) &&
-    (sentBytesMax === 0 || sent.every(({ key }) => rights.mayRead(key))) &&
-    ((listings ?? []).length === 0 || rights.mayListNames) &&
+    [...calls, ...probes].every((call) => rights.mayCarry(call)) &&
+    (sentBytesMax === 0 || sent.every((key) => rights.mayRead(key))) &&
+    (listings ?? []).every(({ dbIndex }) => rights.mayListNames(dbIndex)) &&
     permitsStubs(prepare, rights)
   );
 }
@@ -58,15 +58,16 @@ export function permitsPrepare(args: readonly string[], rights: GatewayRights): 
 function permitsStubs({ home, keys, stubRequest }: Prepare, rights: GatewayRights): boolean {
   const { keyspace } = rights;
   if (stubRequest == null || home === keyspace.shard?.id) return true;
-  const mayBeStub = ({ dbIndex, key }: NamedKey): boolean =>
-    rights.mayRead(key) || (mayGather(key, rights) && keyspace.db(dbIndex).fieldExpiryAt(key, 0) === null);
+  const mayBeStub = (named: NamedKey): boolean =>
+    rights.mayRead(named) ||
+    (mayGather(named, rights) && keyspace.db(named.dbIndex).fieldExpiryAt(named.key, 0) === null);
   const guessed = stubRequest.guessedBytesMax === 0 ? [] : stubRequest.guessed;
-  return keys.every(mayBeStub) && guessed.every(({ key }) => rights.mayRead(key));
+  return keys.every(mayBeStub) && guessed.every((key) => rights.mayRead(key));
 }
 
 /** A script without keys in a pinned database is routed by the empty key. */
-function mayGather(key: string, rights: GatewayRights): boolean {
-  return key === "" || rights.mayName(key);
+function mayGather(named: NamedKey, rights: GatewayRights): boolean {
+  return named.key === "" || rights.mayName(named);
 }
 
 /** For RAFT.COMMIT. */
@@ -89,7 +90,7 @@ export function permitsCommit(args: readonly string[], rights: GatewayRights): b
 export function restrictedCommit(args: readonly string[], rights: GatewayRights): readonly string[] {
   if (!rights.keyspace.rules.guardsGatheredKeys) return args;
   const { gathered } = readCommit(new TextReader(args, 2));
-  const readOnly = gathered.flatMap(({ keys }) => keys).filter(({ key }) => !rights.mayWrite(key));
+  const readOnly = gathered.flatMap(({ keys }) => keys).filter((key) => !rights.mayWrite(key));
   return readOnly.length === 0 ? args : withReadOnlyKeys(args, readOnly);
 }
 
@@ -104,10 +105,10 @@ function permitsGathered({ endings, gathered, stubs }: Commit, rights: GatewayRi
   const atMs = endings.values().reduce((latestMs, ending) => Math.max(latestMs, ending.atMs), 0);
   const mayStore = (ids: ReadonlySet<string>, stored: KeyExpiry): boolean =>
     ids.has(idOfKey(stored)) &&
-    (stored.expireAtMs === 0 || stored.expireAtMs > atMs || rights.mayWrite(stored.key));
+    (stored.expireAtMs === 0 || stored.expireAtMs > atMs || rights.mayWrite(stored));
   return (
     allIds.size === keys.length &&
-    keys.every(({ key }) => mayGather(key, rights)) &&
+    keys.every((key) => mayGather(key, rights)) &&
     (stubs ?? []).every((stub) => mayStore(allIds, stub)) &&
     gathered.every(({ existing, keys: own, pieces }) => {
       const ids = new Set(own.map(idOfKey));
@@ -135,10 +136,10 @@ function mayDecide(id: string, { hasUser, keyspace, userName }: GatewayRights): 
 
 function permitsEnding(ending: Ending, rights: GatewayRights): boolean {
   const { atMs, calls, events = [], expiries = [], flushes = [], pieces, removed } = ending;
-  const mayWrite = ({ key }: NamedKey): boolean => rights.mayWrite(key);
+  const mayWrite = (key: NamedKey): boolean => rights.mayWrite(key);
   return (
     atMs <= rights.clockMsMax &&
-    [...calls, ...flushes].every((call) => rights.mayCarry(call.args)) &&
+    [...calls, ...flushes].every((call) => rights.mayCarry(call)) &&
     [...removed, ...expiries, ...events].every(mayWrite) &&
     everyKeyIn(pieces, mayWrite)
   );

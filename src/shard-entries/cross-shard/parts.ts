@@ -69,9 +69,9 @@ export function refusalOfOpening(
 export function denialOf(context: DataContext, calls: readonly InnerCall[]): string | null {
   const user = calls.length === 0 ? null : restrictedCaller(context);
   if (user === null) return null;
-  for (const { args } of calls) {
+  for (const { args, dbIndex } of calls) {
     const found = context.commands.lookup(args);
-    const denial = found.kind === "error" || found.isForNodes ? null : denialFor(user, found, args);
+    const denial = found.kind === "error" || found.isForNodes ? null : denialFor(user, found, args, dbIndex);
     if (denial !== null) return denial.text;
   }
   return null;

@@ -5,6 +5,7 @@ import { textOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
 import { parseAddress } from "../../config/parse-value.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { AccessControl } from "../../server/client/access-control.ts";
@@ -135,14 +136,17 @@ export class Console {
   }
 
   #rightsOf(user: string): Rights {
-    const may = (...args: readonly string[]): boolean => this.#options.access.allows(user, args);
+    const { access } = this.#options;
+    const may = (...args: readonly string[]): boolean => access.allows(user, args);
     return {
       look: may("INFO"),
       addNodes: may("RAFT.CLUSTER", "JOIN", "h:1") && may("RAFT.NODE", "ADD", "0", "h:1"),
       removeNodes: may("RAFT.NODE", "REMOVE", "1"),
       handOver: may("RAFT.TRANSFER_LEADER", "1"),
       backup: may("RAFT.SNAPSHOT", "CREATE"),
-      seeKeys: may("SCAN", "0"),
+      seeKeys: Array.from({ length: databaseCount }).some((_, dbIndex) =>
+        access.allows(user, ["SCAN", "0"], dbIndex),
+      ),
     };
   }
 
@@ -154,7 +158,8 @@ export class Console {
     largestKeys.poll();
     const keys: LargeKey[] = [];
     for (const { key, dbIndex, type, bytes } of largestKeys.largest) {
-      if (!access.allows(user, ["MEMORY", "USAGE", key])) continue;
+      if (!access.allows(user, ["SCAN", "0"], dbIndex)) continue;
+      if (!access.allows(user, ["MEMORY", "USAGE", key], dbIndex)) continue;
       const shown = textOf(key.length > keyBytesMax ? `${key.slice(0, keyBytesMax)}...` : key);
       if (keys.push({ key: shown, database: dbIndex, type, bytes }) === keysMax) break;
     }

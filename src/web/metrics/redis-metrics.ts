@@ -92,6 +92,7 @@ const rows: readonly FieldMetric[] = [
   ["acl_access_denied_cmd_total", "Commands denied by ACL command rules."],
   ["acl_access_denied_key_total", "Commands denied by ACL key rules."],
   ["acl_access_denied_channel_total", "Commands denied by ACL channel rules."],
+  ["acl_access_denied_db_total", "Commands denied by ACL database rules."],
   ["connected_slaves", "Followers that the leader is connected to, and Redis replicas of the node."],
   ["connected_redis_replicas", "Redis replicas of the node."],
   ["replica_resyncs_full", "Full syncs of Redis replicas.", "sync_full", "counter"],

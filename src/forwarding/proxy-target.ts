@@ -308,7 +308,7 @@ class ProxiedClient implements Requester, Recipient {
 
   #sendReport(requestId: number, { report }: Request): void {
     if (report !== null && this.#takesReports)
-      this.#respond({ kind: "report", requestId, bytes: encodeReport(report) });
+      this.#respond({ kind: "report", requestId, bytes: encodeReport(report, this.#session.sender.rules) });
   }
 
   /** Tells the follower what it needs to answer the blocked client itself if this node is lost. */
@@ -414,7 +414,7 @@ class ProxiedClient implements Requester, Recipient {
   #admit(item: ProxyRequest, found: FoundCommand, request: Request): boolean | null {
     // The follower has checked this too, but it may not have applied the newest rules.
     const user = found.isForNodes ? null : restrictedUser(item.user, this.#options.users());
-    const denied = user === null ? null : denialFor(user, found, item.args);
+    const denied = user === null ? null : denialFor(user, found, item.args, item.dbIndex);
     request.assumesOneShard = item.assumesOneShard === true;
     if (this.#options.isMisrouted(request)) return this.#sendBack(item);
     this.#takesReports = item.report !== undefined;

@@ -5,22 +5,28 @@
 // where `denials`, `current` and `rewritten` are counts, and the last two are missing when the reads are unknown. Builds before 0.15
 // take a report with the first part for none.
 
+import type { LevelRules } from "../base/level-rules.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { CallReport } from "../engine/call-report.ts";
 import { ReplyParser } from "../resp/reply-parser.ts";
 import { encodeRequest } from "../resp/request-encoder.ts";
 
-const kinds = ["command", "key", "channel"] as const;
+const kinds = ["command", "key", "channel", "database"] as const;
 const contexts = ["toplevel", "multi", "lua"] as const;
 const publishedWord = "published";
 const wordsPerDenial = 4;
 
-/** The bytes of a `report` response. */
-export function encodeReport({ denials, published, reads }: CallReport): Uint8Array {
+/** The bytes of a `report` response. An older build would drop a report with the kind `database`, and gets `key` instead. */
+export function encodeReport({ denials, published, reads }: CallReport, rules: LevelRules): Uint8Array {
   const words = [
     ...[...published].flatMap(([shardId, index]) => [publishedWord, shardId, String(index)]),
     String(denials.length),
-    ...denials.flatMap(({ kind, context, object, count }) => [kind, context, object, String(count)]),
+    ...denials.flatMap(({ kind, context, object, count }) => [
+      kind === "database" && !rules.restrictsDatabases ? "key" : kind,
+      context,
+      object,
+      String(count),
+    ]),
   ];
   if (reads === null) return encodeRequest(words);
   const { current, rewritten } = reads;

@@ -9,7 +9,7 @@
 //   proxyPause   [client id, whether nothing is to be sent for it]
 
 import type { Clock } from "../base/clock.ts";
-import { rulesAt } from "../base/level-rules.ts";
+import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import { type ClientQueue, takeFrom } from "./flow/client-queue.ts";
 import { windowBytesMin } from "./flow/flow-window.ts";
 import { PartReceiver } from "./flow/part-receiver.ts";
@@ -47,6 +47,8 @@ const stuckFactor = 30;
 type ItemsType = typeof frameType.proxyRequests | typeof frameType.proxyResponses;
 
 export class ProxySender {
+  /** Those of the link's peer protocol. */
+  readonly rules: LevelRules;
   readonly #link: Link;
   readonly #type: ItemsType;
   readonly #clock: Clock;
@@ -73,7 +75,8 @@ export class ProxySender {
     { clock, options }: Pick<LinkEnvironment, "clock" | "options">,
     version: number,
   ) {
-    const { controlsFlow } = rulesAt(levelOfVersion(version));
+    this.rules = rulesAt(levelOfVersion(version));
+    const { controlsFlow } = this.rules;
     // One message of any size leaves space for those of other clients.
     const begunBytesMax = 2 * options.frameBytesMax + flushBytes;
     this.#link = link;

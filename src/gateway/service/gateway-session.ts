@@ -149,7 +149,12 @@ export class GatewaySession implements TargetSession {
     if (user !== null && !found.isForNodes) return item;
     if (user === null && name !== "" && !found.isForNodes) return errors.noAuth;
     const { clock, commands, member } = this.#environment;
-    const context = { commands, keyspace: member.replica.stateMachine.keyspace, wallMs: clock.wallMs() };
+    const context = {
+      commands,
+      keyspace: member.replica.stateMachine.keyspace,
+      wallMs: clock.wallMs(),
+      dbIndex: item.dbIndex,
+    };
     const args = stringsOf(item.args);
     const refusal = refusalOfGatewayCall(context, user, found, args);
     if (refusal !== null) return refusal;
@@ -343,7 +348,7 @@ export class GatewaySession implements TargetSession {
   get #mayTrack(): boolean {
     const args = ["client", "tracking", "on"];
     const found = this.#environment.commands.lookup(args);
-    return found.kind === "command" && this.users.some((user) => denialFor(user, found, args) === null);
+    return found.kind === "command" && this.users.some((user) => denialFor(user, found, args, 0) === null);
   }
 
   /** The leader writes the counts to the log, as a node does for its own subscribers. */

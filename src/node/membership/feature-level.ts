@@ -64,5 +64,8 @@ export function allowedLevel({ config, featureLevel }: LevelLimits): number {
 
 /** The level at which a new cluster begins. */
 export function bootstrapLevel(limits: LevelLimits): number {
-  return Math.min(limits.featureLevel, Math.max(allowedLevel(limits), bootstrapLevelMin));
+  return Math.min(
+    limits.featureLevel,
+    Math.max(allowedLevel(limits), bootstrapLevelMin, limits.config.firstUsers.level),
+  );
 }

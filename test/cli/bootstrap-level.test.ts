@@ -36,6 +36,7 @@ test.each([
   ["FT.CREATE people SCHEMA name TEXT", 14, "the index 'people'"],
   ["CHANGEFEED CREATE changes", 13, "the feed 'changes'"],
   ["CLUSTER PINDB 3", 12, 'the snapshot part "pins"'],
+  ["ACL SETUSER app (db=1)", 18, "the user 'app', which is restricted to databases"],
 ])("stateOf() refuses the result of %s below level %d", (line, level, text) => {
   const digest = stateDigest(keyspaceAfter(line));
   for (let lower = bootstrapLevelMin; lower < level; lower++)

@@ -48,12 +48,36 @@ export function workload({ seed, address, stopsScript }) {
     aside("PSYNC ? -1"),
     ...generated(generator, random),
     ...documents(),
+    ...restrictedToDatabases(),
     pipelineOf("CHANGEFEED DROP changes", "ACL DELUSER reader", "SWAPDB 0 2", "FLUSHDB", "FLUSHALL"),
     pipelineOf("SET m v", `MIGRATE ${address.join(" ")} m 3 5000`),
     pipelineOf("CLUSTER PINDB 7", "SELECT 7", "MSET p 1 q 2", "DEL p q", "SELECT 0", "CLUSTER UNPINDB 7"),
     ...(stopsScript ? [stoppedScript()] : []),
     ...eviction(),
     pipelineOf("RAFT.FOLLOW BEGIN i", "RAFT.FOLLOW RUN i '' 1 0 3 SET f v", "SET f w", "RAFT.FOLLOW END i"),
+  ];
+}
+
+/** Below feature level 18 the user is refused, and `default` runs the commands. */
+function restrictedToDatabases() {
+  const script = `EVAL "redis.call('SELECT', 2) return {redis.pcall('INCR', 'n'), redis.pcall('SELECT', 0)}" 0`;
+  return [
+    pipelineOf(
+      "ACL SETUSER tenant on >secret ~* +@all db=1,2 (~* +@all db=0)",
+      "FT.CREATE shared SCHEMA t TAG",
+    ),
+    pipelineOf("AUTH tenant secret", `EVAL "return redis.pcall('XADD', 'changes', '*', 'f', 'v')" 0`),
+    pipelineOf("ACL SETUSER tenant clearselectors", "SELECT 1", "SET t 1", "COPY t t DB 2", script),
+    pipelineOf(
+      "FT.DROPINDEX shared",
+      "MULTI",
+      "ACL SETUSER tenant db=2",
+      "INCR t",
+      "SELECT 2",
+      "INCR t",
+      "EXEC",
+    ),
+    pipelineOf("RESET", "ACL DELUSER tenant"),
   ];
 }
 

@@ -10,6 +10,7 @@ import { User } from "../../src/engine/permissions/user.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { transactionArgs } from "../../src/engine/transactions/codec.ts";
 import { blockedGuard, pinGuard } from "../../src/engine/transactions/watch-tokens.ts";
+import { definitionText } from "../../src/keyspace/feeds/feed.ts";
 import {
   commitArgs,
   endingTexts,
@@ -42,13 +43,13 @@ const everything = "~* &* +@all";
 const typical = "~app:* %R~shared:* %W~inbox:* &* +@all -@admin -@dangerous";
 
 /** The first word of the error, or "admitted". `rules` is null for the gateway itself. */
-function verdictOf(rules, args) {
+function verdictOf(rules, args, dbIndex = 0) {
   const user = rules === null ? null : new User("app");
   expect(user?.applyAll(rules.split(" "), commands) ?? null).toBeNull();
   const found = commands.lookup(args);
   expect(found.kind).toBe("command");
   return (
-    refusalOfGatewayCall({ commands, keyspace, wallMs: nowMs }, user, found, args)?.split(" ")[0] ??
+    refusalOfGatewayCall({ commands, keyspace, wallMs: nowMs, dbIndex }, user, found, args)?.split(" ")[0] ??
     "admitted"
   );
 }
@@ -138,6 +139,52 @@ describe("refusalOfGatewayCall() for an unrestricted user", () => {
     RESOLVE: resolveArgs(0, id, "own"),
   });
   verdicts(everything, "TRYAGAIN", { "an abort with a later clock": finishArgs(nowMs + 60_001, id, null) });
+});
+
+describe("refusalOfGatewayCall() for a user that is restricted to databases", () => {
+  const inOne = (line) => [{ dbIndex: 1, args: line.split(" ") }];
+  const ofDatabaseZero = {
+    WATCH: ["raft.tokens", "secret"],
+    "a stream's last ID": ["raft.lastid", "secret"],
+    "waiting for a key that it says is elsewhere": awaitArgs({
+      ...awaited("secret"),
+      keys: [{ dbIndex: 1, key: "secret" }],
+    }),
+    "a read": read("get secret"),
+    "a write": carrying("set secret 1"),
+    "a probe": prepare({ probes: calls("llen secret") }),
+    "a copy to it": prepare({ calls: inOne("copy a secret replace db 0") }),
+    "a move to it": prepare({ calls: inOne("move a 0") }),
+    "a change of its index": prepare({ calls: inOne("ft.dropindex index dd") }),
+    "a sent value": prepare({ sent: keys("secret") }),
+    "a guessed value": prepare({ stubRequest: stubRequest("secret") }),
+    "a stub": prepare({ keys: keys("secret"), stubRequest: stubRequest() }),
+    listings: prepare({ listings: keys("*") }),
+    KEYS: keysArgs(allSlots, ["keys", "*"]),
+    SCAN: scanArgs(calls("scan 0")[0]),
+    "a requeued element": requeueArgs(["blpop", "secret", "0"], ["secret", "element"]),
+    "a gathered key": gathering(["secret"], {}),
+    "a stored value": finish({ pieces: pieces("secret") }),
+    "a removed key": finish({ removed: keys("secret") }),
+    "a flush": finish({ flushes: calls("flushdb") }),
+  };
+  harness.runArgs(["FT.CREATE", "index", "PREFIX", "1", "doc:", "SCHEMA", "t", "TAG"]);
+
+  test.each(Object.entries(ofDatabaseZero))("database 0 is needed for %s", (_name, args) => {
+    expect(verdictOf(`${everything} db=0,1`, args)).toBe("admitted");
+    expect(verdictOf(`${everything} db=1`, args)).toMatch(/NOPERM|TRYAGAIN/);
+  });
+
+  test("the stream of a feed needs all databases", () => {
+    keyspace.definitions.set(
+      "feed",
+      "changes",
+      definitionText({ pattern: "*", lengthMax: 1, hasValues: true }),
+    );
+    const verdict = verdictOf(`${everything} db=0,1`, prepare({ sent: keys("changes") }));
+    keyspace.definitions.delete("feed", "changes");
+    expect(verdict).toBe("NOPERM");
+  });
 });
 
 describe("refusalOfGatewayCall() for a restricted user", () => {

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { featureLevel } from "../../../src/base/version.ts";
 import { firstUsers } from "../../../src/commands/acl/first-users.ts";
 import { passwordHash } from "../../../src/engine/permissions/password.ts";
 import { User } from "../../../src/engine/permissions/user.ts";
@@ -18,6 +19,7 @@ function declared(lines: readonly string[], more: Partial<DeclaredAccess> = {}):
     ),
     allChannels: false,
     nodePassword: "",
+    levelMax: featureLevel,
     ...more,
   };
 }
@@ -33,6 +35,18 @@ function listed({ definitions }: FirstUsers): string[] {
   const table = new CommandTable(allCommands);
   return definitions.map(([name, text]) => `${name} ${User.fromKeptText(name, text, table).listedText}`);
 }
+
+test("rules about databases are kept, and need feature level 18 unless they allow all", () => {
+  const lines = ["user app on ~* db=2,1 +@all (resetdbs)"];
+  expect([listed(usersOf(lines)), usersOf(lines).level]).toEqual([
+    ["app on sanitize-payload ~* resetchannels db=1,2 +@all (resetchannels resetdbs -@all)"],
+    18,
+  ]);
+  expect(() => usersOf(lines, { levelMax: 17 })).toThrow(
+    "needs feature level 18, but max-feature-level is 17",
+  );
+  expect(usersOf(["user app on db=1 alldbs (alldbs)"], { levelMax: 17 }).level).toBe(0);
+});
 
 test("the user default as servers write him down is none that anybody has defined", () => {
   const hash = passwordHash("geheim");
@@ -62,10 +76,10 @@ test("rules about what vlot has not are left out, and told of", () => {
 
 test("everything that is wrong is told, with its place", () => {
   expect(
-    firstUsers(declared(["user ann on db=1", "user bob +get", "user bob on", "user cat >x ~* ~a"])),
+    firstUsers(declared(["user ann on db=x", "user bob +get", "user bob on", "user cat >x ~* ~a"])),
   ).toEqual({
     problems: [
-      "v.conf, line 1: user 'ann': Error in ACL SETUSER modifier 'db=1': Syntax error",
+      "v.conf, line 1: user 'ann': Error in ACL SETUSER modifier 'db=x': Syntax error",
       "v.conf, line 3: user 'bob': is defined twice",
       "v.conf, line 4: user 'cat': Error in ACL SETUSER modifier '~a': Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid and does not have any effect. Try 'resetkeys' to start with an empty list of patterns",
     ],

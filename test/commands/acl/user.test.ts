@@ -48,8 +48,8 @@ test("a rule about a command that this build does not have stays, and allows not
   const get = table.lookup(["GET", "k"]);
   const set = table.lookup(["SET", "k", "v"]);
   if (get.kind === "error" || set.kind === "error") throw new Error("two commands that there are");
-  expect(denialFor(user, get, ["GET", "k"])).toBeNull();
-  expect(denialFor(user, set, ["SET", "k", "v"])?.reason).toBe("command");
+  expect(denialFor(user, get, ["GET", "k"], 0)).toBeNull();
+  expect(denialFor(user, set, ["SET", "k", "v"], 0)?.reason).toBe("command");
 });
 
 test("who is not there any more may do nothing, and the user default everything until it is told otherwise", () => {

@@ -229,6 +229,10 @@ scenario("a token is a user's login, and shows in no log", async (place) => {
     refused(400, expect.stringMatching(/^NOPERM .*'multi'/)),
   );
   expect(await ask("/get/app:1", undefined, app)).toEqual(result(null));
+  await node.ask("ACL", "SETUSER", "app", "db=1");
+  expect(await ask("/get/app:1", undefined, app)).toEqual(
+    refused(400, "NOPERM No permissions to access database"),
+  );
   const logs = JSON.stringify([await node.ask("ACL", "LOG", "100"), await node.ask("SLOWLOG", "GET", "-1")]);
   expect(logs).toContain("other");
   expect(logs + node.log).not.toMatch(/hunter2|pa:ss/);

@@ -142,4 +142,6 @@ test("the largest keys are those that the user may read, as text", async () => {
   ]);
   await page.command("ACL", "SETUSER", "ann", "on", "nopass", "~b:*", "+scan", "+memory");
   expect((await keysOf("ann")).keys.map(({ key }) => key)).toEqual(["b:small"]);
+  await page.command("ACL", "SETUSER", "bob", "on", "nopass", "~*", "db=3", "+scan", "+memory");
+  expect((await keysOf("bob")).keys.map(({ key }) => key)).toEqual(["b:small"]);
 });

@@ -130,6 +130,15 @@ const sessions: readonly (readonly [string, ...string[]])[] = [
 /** Valkey 9.1.0 lets these reach a database that the user does not have (docs/security.md). */
 const stricter = ["cluster|countkeysinslot", "cluster|getkeysinslot", "copy", "move", "psync", "sync"];
 
+const ask = (targets: SocketTarget[], ...lines: string[]): Promise<(readonly string[])[]> =>
+  Promise.all(targets.map((target) => target.exchange(lines.map((line) => splitArguments(line)!))));
+
+async function expectSame(targets: SocketTarget[], ...lines: string[]): Promise<readonly string[]> {
+  const [ours, theirs] = await ask(targets, ...lines);
+  expect([lines, ours]).toEqual([lines, theirs]);
+  return ours!;
+}
+
 withRedis(
   "database rules",
   (valkey) => {
@@ -142,14 +151,6 @@ withRedis(
         SocketTarget.connect("vlot", { port, host: "127.0.0.1" }),
         SocketTarget.connect("valkey", { path: valkey().socketPath }),
       ]);
-    const ask = (targets: SocketTarget[], ...lines: string[]): Promise<(readonly string[])[]> =>
-      Promise.all(targets.map((target) => target.exchange(lines.map((line) => splitArguments(line)!))));
-
-    async function expectSame(targets: SocketTarget[], ...lines: string[]): Promise<readonly string[]> {
-      const [ours, theirs] = await ask(targets, ...lines);
-      expect([lines, ours]).toEqual([lines, theirs]);
-      return ours!;
-    }
 
     async function logIn(userRules: string): Promise<SocketTarget[]> {
       const reset = ["FLUSHALL", "ACL LOG RESET"];

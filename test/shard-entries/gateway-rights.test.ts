@@ -56,6 +56,7 @@ function verdictOf(rules, args, dbIndex = 0) {
 
 const keys = (...names) => names.map((key) => ({ dbIndex: 0, key }));
 const calls = (...lines) => lines.map((line) => ({ dbIndex: 0, args: line.split(" ") }));
+const inOne = (line) => [{ dbIndex: 1, args: line.split(" ") }];
 const pieces = (...names) => piecesOf(keyspace, keys(...names));
 const opening = {
   isWhole: false,
@@ -142,7 +143,6 @@ describe("refusalOfGatewayCall() for an unrestricted user", () => {
 });
 
 describe("refusalOfGatewayCall() for a user that is restricted to databases", () => {
-  const inOne = (line) => [{ dbIndex: 1, args: line.split(" ") }];
   const ofDatabaseZero = {
     WATCH: ["raft.tokens", "secret"],
     "a stream's last ID": ["raft.lastid", "secret"],

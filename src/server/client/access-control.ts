@@ -18,6 +18,7 @@ import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { AccessPort } from "../../engine/ports/server-port.ts";
 import type { CommandTable, FoundCommand } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
 import type { Statistics } from "../metrics/statistics.ts";
 import type { UsersSource } from "./login-confirmation.ts";
@@ -215,6 +216,11 @@ export class AccessControl implements AccessPort {
     return (
       user?.isEnabled === true && found.kind === "command" && denialFor(user, found, args, dbIndex) === null
     );
+  }
+
+  /** As `allows`, whichever database is selected. */
+  allowsInSomeDatabase(name: string, args: readonly string[]): boolean {
+    return Array.from({ length: databaseCount }).some((_, dbIndex) => this.allows(name, args, dbIndex));
   }
 
   /** Besides what nodes need it is the way back in when nobody is left who may define users. */

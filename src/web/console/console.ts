@@ -5,7 +5,6 @@ import { textOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
 import { parseAddress } from "../../config/parse-value.ts";
-import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { AccessControl } from "../../server/client/access-control.ts";
@@ -21,7 +20,10 @@ import { LoginPace, Sessions } from "./sessions.ts";
 
 export interface ConsoleOptions {
   readonly clock: Clock;
-  readonly access: Pick<AccessControl, "allows" | "identify" | "passwordRequired" | "randomDigits">;
+  readonly access: Pick<
+    AccessControl,
+    "allows" | "allowsInSomeDatabase" | "identify" | "passwordRequired" | "randomDigits"
+  >;
   /** The network for connections to the other nodes. */
   readonly network: Network;
   /** A network that connects to this node on behalf of a client at that address. */
@@ -144,9 +146,7 @@ export class Console {
       removeNodes: may("RAFT.NODE", "REMOVE", "1"),
       handOver: may("RAFT.TRANSFER_LEADER", "1"),
       backup: may("RAFT.SNAPSHOT", "CREATE"),
-      seeKeys: Array.from({ length: databaseCount }).some((_, dbIndex) =>
-        access.allows(user, ["SCAN", "0"], dbIndex),
-      ),
+      seeKeys: access.allowsInSomeDatabase(user, ["SCAN", "0"]),
     };
   }
 

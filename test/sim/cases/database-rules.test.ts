@@ -16,7 +16,12 @@ const setup = [
   "ACL SETUSER zero on >x ~* &* +@all db=0,1",
   "ACL SETUSER split on >x ~* +@all db=1 (~* +@read +select db=0)",
   "CHANGEFEED CREATE changes VALUES",
-  ...[0, 1].flatMap((dbIndex) => [
+  ...dataOf(0),
+  ...dataOf(1),
+];
+
+function dataOf(dbIndex: number): string[] {
+  return [
     `SELECT ${dbIndex}`,
     `FT.CREATE index${dbIndex} PREFIX 1 doc: SCHEMA t TAG`,
     `FT.ALIASADD alias${dbIndex} index${dbIndex}`,
@@ -27,8 +32,8 @@ const setup = [
       `RPUSH list{${tag}} value${dbIndex}`,
       `TS.ADD series${dbIndex}{${tag}} 1 1 LABELS a b`,
     ]),
-  ]),
-];
+  ];
+}
 
 function prepared(shards: number): GatewayWorld {
   const world = new GatewayWorld({ shards, settings: { "follower-mode": "standalone" } }).form();
@@ -324,22 +329,22 @@ test("a witness knows the rules", () => {
   ]);
 });
 
-describe("below feature level 18", () => {
-  function shardsAt(...levels: number[]) {
-    const world = new VirtualWorld({ seed: 1, machines: 0 });
-    const shards = levels.map((level, seed) => {
-      const settings = { "follower-mode": "standalone", "max-feature-level": String(level) };
-      const shard = new VirtualWorld({ seed, machines: 1, settings, within: { world, prefix: "ab"[seed]! } });
-      shard.formCluster();
-      return shard;
-    });
-    const release = (name: string): void => {
-      new Talk(world, name, "CONFIG SET max-feature-level 0");
-      world.run(3000);
-    };
-    return { world, shards, release, mover: new MoveMaker(shards, new SeededRandom(1), []) };
-  }
+function shardsAt(...levels: number[]) {
+  const world = new VirtualWorld({ seed: 1, machines: 0 });
+  const shards = levels.map((level, seed) => {
+    const settings = { "follower-mode": "standalone", "max-feature-level": String(level) };
+    const shard = new VirtualWorld({ seed, machines: 1, settings, within: { world, prefix: "ab"[seed]! } });
+    shard.formCluster();
+    return shard;
+  });
+  const release = (name: string): void => {
+    new Talk(world, name).ask("CONFIG SET max-feature-level 0");
+    world.run(3000);
+  };
+  return { world, shards, release, mover: new MoveMaker(shards, new SeededRandom(1), []) };
+}
 
+describe("below feature level 18", () => {
   test("every rule about databases is refused", () => {
     const { world, release } = shardsAt(17);
     const admin = new Talk(world, "an1");

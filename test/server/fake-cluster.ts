@@ -358,6 +358,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     witnessCount: 0,
     currentCopies: null,
     awaitedIds: [],
+    slowWitnessIds: [],
     droppedForIds: [],
     joinStatus: "",
     peers: [

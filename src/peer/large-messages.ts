@@ -6,8 +6,11 @@ import type { AppendEntries, AppendEntriesResponse, LogIndex, NodeId, Term } fro
 import type { Link } from "./link.ts";
 
 /** Entries of this size are not sent again over the same link before they are answered or a slow node could have stored them. */
-const largeMessageBytes = 16 * 1024 * 1024;
+const largeMessageBytes = 64 * 1024;
 const slowBytesPerMs = 50_000;
+/** A link of 1 Mbit/s. The wait for it is limited, because the answer may have been lost. */
+const thinBytesPerMs = 125;
+const thinWaitMsMax = 2000;
 
 interface LargeMessage {
   readonly link: Link;
@@ -20,7 +23,7 @@ interface LargeMessage {
 
 export class LargeMessages {
   readonly #clock: Clock;
-  /** The newest to each node, unless it was answered. */
+  /** The unanswered messages to each node, as one. */
   readonly #newest = new Map<NodeId, LargeMessage>();
 
   constructor(clock: Clock) {
@@ -30,8 +33,21 @@ export class LargeMessages {
   /** `message` was sent on `link`, and has `sizeBytes`. */
   sent(link: Link, { to, term, prevLogIndex, lastEntryIndex }: AppendEntries, sizeBytes: number): void {
     if (sizeBytes < largeMessageBytes) return;
-    const dueMs = this.#clock.monotonicMs() + sizeBytes / slowBytesPerMs;
-    this.#newest.set(to, { link, term, prevLogIndex, lastEntryIndex, dueMs });
+    const waitMs = Math.max(sizeBytes / slowBytesPerMs, Math.min(thinWaitMsMax, sizeBytes / thinBytesPerMs));
+    const nowMs = this.#clock.monotonicMs();
+    const earlier = this.#newest.get(to);
+    const follows =
+      earlier?.link === link &&
+      earlier.term === term &&
+      earlier.lastEntryIndex <= prevLogIndex &&
+      nowMs < earlier.dueMs;
+    this.#newest.set(to, {
+      link,
+      term,
+      prevLogIndex: follows ? earlier.prevLogIndex : prevLogIndex,
+      lastEntryIndex,
+      dueMs: Math.max(nowMs + waitMs, follows ? earlier.dueMs : 0),
+    });
   }
 
   /** Whether the first entry of the message is part of a large message in flight. */
@@ -52,7 +68,7 @@ export class LargeMessages {
     const large = this.#newest.get(from);
     if (large === undefined) return;
     const isAccepted = matchIndex >= large.lastEntryIndex;
-    const isRefused = full || (!success && rejectedIndex === large.prevLogIndex);
+    const isRefused = full || (!success && rejectedIndex >= large.prevLogIndex);
     if (isAccepted || isRefused) this.#newest.delete(from);
   }
 

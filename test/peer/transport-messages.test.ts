@@ -177,7 +177,7 @@ describe("a reader that does not read", () => {
     expect(a.transport.send(appendEntries(1, 2, { prevLogIndex: 2, lastEntryIndex: 3 }))).toBeTrue();
 
     // So late it should have been stored, or else it was lost in the other process.
-    world.clock.advance(1000);
+    world.clock.advance(1800);
     a.records = [Buffer.alloc(20_000_000)];
     expect(a.transport.send(large)).toBeTrue();
     world.clock.advance(200);
@@ -199,6 +199,18 @@ describe("a reader that does not read", () => {
     world.clock.advance(200);
     expect(a.transport.send(large)).toBeFalse();
     expect(a.transport.send({ ...large, term: large.term + 1 })).toBeTrue();
+  });
+
+  test("does not get entries again that a thin line may still be carrying", () => {
+    const { a } = world.pair();
+    a.records = [Buffer.alloc(100_000)];
+    const send = (from, to) =>
+      a.transport.send(appendEntries(1, 2, { prevLogIndex: from, lastEntryIndex: to }));
+    expect([send(1, 2), send(2, 3)]).toEqual([true, true]);
+    world.clock.advance(700);
+    expect([send(1, 3), send(2, 3)]).toEqual([false, false]);
+    world.clock.advance(200);
+    expect(send(1, 3)).toBeTrue();
   });
 
   test("makes the proxy link refuse requests", () => {

@@ -52,6 +52,8 @@ export class CallReport {
   readonly #versions = new Map<string, ReadVersion>();
   readonly #rewritten = new Set<string>();
   #keyBytes = 0;
+  /** What the parts of a cross-shard call have read; null once that is unknown for one of them. */
+  #readsOfParts: Set<string> | null | undefined = undefined;
 
   constructor(wantsReads: boolean) {
     this.wantsReads = wantsReads;
@@ -86,6 +88,18 @@ export class CallReport {
   checkReads(keyspace: Keyspace): void {
     if (this.reads?.current.some((key) => hasChanged(keyspace, key, this.#versions.get(key)!)) === true)
       this.reads = null;
+  }
+
+  /** A shard has answered a part of this call, and has reported these reads. */
+  addPart(reads: ReportedReads | null): void {
+    if (reads === null || this.#readsOfParts === null) return void (this.#readsOfParts = null);
+    this.#readsOfParts ??= new Set();
+    for (const keys of [reads.current, reads.rewritten]) for (const key of keys) this.#readsOfParts.add(key);
+  }
+
+  /** A cross-shard call has ended. Its own changes are announced like any others. */
+  endParts(): void {
+    if (this.#readsOfParts != null) this.reads ??= { current: [...this.#readsOfParts], rewritten: [] };
   }
 
   addDenial(denial: ReportedDenial): void {

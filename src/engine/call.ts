@@ -1,12 +1,13 @@
 // A data command with its arguments, its database and its caller: what `Execution` is given to run.
 
+import type { ChangeSender } from "../keyspace/keyspace-observer.ts";
 import type { Caller } from "../keyspace/waiters.ts";
 import type { ReportedCall } from "./call-report.ts";
 import type { SlottedCall } from "./slots/ownership.ts";
 import type { Continuation } from "./ports/continuation.ts";
 
 /** A data command as it is to run. */
-export interface Call extends SlottedCall, ReportedCall {
+export interface Call extends SlottedCall, ReportedCall, ChangeSender {
   readonly dbIndex: number;
   readonly caller: Caller;
   readonly returnable?: Returnable;

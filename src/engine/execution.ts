@@ -564,7 +564,7 @@ export class Execution implements DataContext {
     this.#call = call;
     this.#isHeard = reply !== noReply && reply.isUnheard !== true;
     const hasHeardCalls = command.runsOthers === true && this.#isHeard;
-    this.keyspace.observer?.commandBegins(command, reply);
+    this.keyspace.observer?.commandBegins(command, reply, call);
     this.#seeded = false;
     this.#budgets.next();
     this.#isScript = command.group === "scripting";

@@ -12,10 +12,18 @@ export interface ChangingCommand {
   readonly swapsDatabases?: true;
 }
 
+/** Who has sent a command, as far as this node knows; see `Request`. */
+export interface ChangeSender {
+  readonly requester?: { readonly author?: object | null };
+  readonly origin?: { readonly node: number; readonly requestId: number } | null;
+}
+
 /** It passes on only the changes for which `isVisibleToClients` holds. */
 export interface KeyspaceObserver extends ChangeSubscriber {
   /** The changes from now on are those of `command`. `reply` is where its answer goes; null for a command within another. */
-  commandBegins(command: ChangingCommand, reply: object | null): void;
+  commandBegins(command: ChangingCommand, reply: object | null, sender?: ChangeSender): void;
+  /** A snapshot has replaced all keys. */
+  stateReplaced?(): void;
   /** A command has asked what a key holds that there is not. */
   keyMissed(dbIndex: number, key: string): void;
 }

@@ -21,6 +21,12 @@ export type Disposition = "serve" | "proxy" | "redirect" | "wait" | "refuse";
 /** Called once, with an error reply or null. */
 export type Done = (error: string | null) => void;
 
+/** A client that is not notified of its own changes (CLIENT TRACKING with NOLOOP). */
+export interface Author {
+  /** A write of this client has been sent to another node with this request id. */
+  forwarded(requestId: number): void;
+}
+
 /** Whoever waits for replies: a client's connection, or the stand-in for a client of a proxying follower. */
 export interface Requester {
   /** Where answers go, in the requester's protocol. Answers are written in the order of the requests. */
@@ -29,6 +35,8 @@ export interface Requester {
   readonly user: string;
   /** Its reads are not noted as accesses (CLIENT NO-TOUCH). */
   readonly noTouch: boolean;
+  /** Set if all changes that its requests make are those of one such client. */
+  readonly author?: Author | null;
   /** When bytes last came from it, on the monotonic clock; undefined if that is not recorded. */
   readonly lastActiveAtMs?: number;
   /** It has subscriptions or tracks keys, so its replies must not pass the messages that were published before them. */

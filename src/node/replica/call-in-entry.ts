@@ -5,6 +5,7 @@ import { assert } from "../../base/assert.ts";
 import type { CallReport } from "../../engine/call-report.ts";
 import { type Call, nobody, type Returnable } from "../../engine/call.ts";
 import type { DataCommand } from "../../engine/command.ts";
+import type { PassedFrom } from "../../engine/requests/request.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import { BatchItem } from "../requests/batch-reader.ts";
@@ -20,6 +21,10 @@ export class CallInEntry implements Call {
 
   get args(): readonly string[] {
     return this.views.strings;
+  }
+
+  get origin(): PassedFrom | null {
+    return this.item.origin;
   }
 
   /** Becomes the command at `offset` of `body`. */

@@ -8,7 +8,7 @@ import { CallReport, type ReportedCall, reportMessage } from "../engine/call-rep
 import { type CallOutcome, isTransient, noReply, outcomeOf, unsent } from "../engine/slots/call-outcome.ts";
 import { slotsOfCall } from "../engine/slots/ownership.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
-import { callerOf, Request, type Requester } from "../engine/requests/request.ts";
+import { type Author, callerOf, Request, type Requester } from "../engine/requests/request.ts";
 import type { ForwardingEnvironment } from "./forwarder.ts";
 import type { RemoteShardProxy } from "./remote-shard-proxy.ts";
 import { OwnCall } from "../engine/requests/own-call.ts";
@@ -25,6 +25,7 @@ export interface ShardCall {
   readonly user?: string;
   readonly protocol?: 2 | 3;
   readonly noTouch?: boolean;
+  readonly author?: Author | null;
   /** It may be executed twice, so it is also sent again when its outcome is unknown. */
   readonly isRepeatable?: boolean;
   /** The client's command, whose report gets the messages that this call publishes. */
@@ -87,6 +88,7 @@ export class ForwardedCalls {
     };
     client.user = call.user ?? "";
     client.noTouch = call.noTouch ?? false;
+    client.author = call.author ?? null;
     client.reply.protocol = call.protocol ?? 2;
     client.replied = (encoded, request, isFromHere) => {
       if (encoded === null) return this.#replied(open, null, unsent);
@@ -124,6 +126,7 @@ export class ForwardedCalls {
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
     const request = new Request(open.client, found.command, args, dbIndex, found.isWrite);
     if (found.command.runsOthers === true) request.caller = callerOf(open.client.user, request, true);
+    if (open.call.reported?.report?.wantsReads === true) request.report = new CallReport(true);
     const hasMoved = slotsOfCall(commands, request, proxy.pins).some(
       (slot) => proxy.shardOfSlot(slot) !== shardId,
     );
@@ -244,6 +247,7 @@ interface OpenCall {
 
 /** Adds what a shard has reported of a call to the report of the client's command. */
 function takeReport({ report }: Request, reported: ReportedCall | undefined): void {
+  if (reported?.report?.wantsReads === true) reported.report.addPart(report?.reads ?? null);
   if (report === null || reported === undefined) return;
   for (const [shardId, index] of report.published) reportMessage(reported, shardId, index);
   // Every shard reports the same denial, which is counted once.

@@ -75,6 +75,11 @@ function senderOf(origin: NodeId): number {
   return Math.floor((origin - otherShardOrigin) / 2);
 }
 
+/** Whether a logged write with this origin came from the gateway, or the node of another shard, that has the id `from`. */
+export function isFromSender(origin: NodeId, from: NodeId): boolean {
+  return isOfOtherShard(origin) && senderOf(origin) === from % senderCount;
+}
+
 /** Whether `originInOtherShard` has made it. */
 export function isOfOtherShard(origin: NodeId): boolean {
   return origin >= otherShardOrigin;

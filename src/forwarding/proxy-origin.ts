@@ -151,6 +151,7 @@ export class ProxyOrigin {
       return false;
     }
     client.leader = leader;
+    if (request.isWrite) requester.author?.forwarded(requestId);
     const outstanding = this.#clients.add(client, request, requestId);
     const mayWait = request.command.waits?.(request.args) === true;
     outstanding.sentAtMs = mayWait ? Infinity : this.#options.clock.monotonicMs();

@@ -434,7 +434,9 @@ class ProxiedClient implements Requester, Recipient {
     this.noTouch = item.noTouch;
     request.forwardedId = item.requestId;
     const { from } = this.#session;
-    if (item.term !== 0 && request.isWrite)
+    // For NOLOOP, the log also names the sender of a step of a tracking client's cross-shard transaction.
+    const isTrackedStep = item.report === "reads" && request.command.carriesClock === true;
+    if ((item.term !== 0 || isTrackedStep) && request.isWrite)
       request.setOrigin(this.#isOfOtherShard ? originInOtherShard(from, item.protocol) : from);
     this.#endsWithQuery = request.command.queriedIndex !== undefined;
     return null;

@@ -236,6 +236,7 @@ export class Coordinator {
       ? yield* execute(session, request)
       : yield* runOne(session, request, blocking);
     this.#open.delete(requester);
+    request.report?.endParts();
     this.counts.commands++;
     this.counts.commandsMs += (timing.blockedMs ?? this.#options.clock.monotonicMs()) - timing.startMs;
     const { unheard } = this.#options;

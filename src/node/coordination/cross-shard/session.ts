@@ -24,7 +24,7 @@ import type { SliceScheduler } from "../../../base/slice-scheduler.ts";
 /** What a session needs to know of the client. */
 export interface SessionClient extends Pick<
   Requester,
-  "hasGone" | "isClosed" | "keep" | "noTouch" | "unblocking" | "user"
+  "author" | "hasGone" | "isClosed" | "keep" | "noTouch" | "unblocking" | "user"
 > {
   readonly reply: { readonly protocol: 2 | 3 };
 }
@@ -61,8 +61,12 @@ export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "
 const electionsAwaited = 2;
 
 /** The calls of the session's client. */
-export function callsOf({ calls, reported, requester: { user, noTouch } }: Session): Pick<ShardCalls, "ask"> {
-  return { ask: (call, done) => calls.ask({ user, noTouch, reported, ...call }, done) };
+export function callsOf({
+  calls,
+  reported,
+  requester: { author = null, user, noTouch },
+}: Session): Pick<ShardCalls, "ask"> {
+  return { ask: (call, done) => calls.ask({ author, user, noTouch, reported, ...call }, done) };
 }
 
 /** Sends a call as the session's client, and waits for its outcome. */

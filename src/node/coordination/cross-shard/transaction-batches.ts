@@ -2,7 +2,12 @@
 // with its own reply and its own limit on work. If that fails without having changed anything, each runs alone.
 
 import type { Task } from "../../../base/task.ts";
-import { CallReport, type ReportedCall, reportMessage } from "../../../engine/call-report.ts";
+import {
+  CallReport,
+  readsIndirectly,
+  type ReportedCall,
+  reportMessage,
+} from "../../../engine/call-report.ts";
 import { type CallOutcome, outcomeOf } from "../../../engine/slots/call-outcome.ts";
 import { elementsIn } from "../../../engine/slots/encoded-replies.ts";
 import { isScript } from "../../../engine/slots/named-keys.ts";
@@ -37,8 +42,11 @@ const scriptsMax = 32;
 /** Null unless the transaction splits by key or has scripts. Values that stay where they are for others would travel in a batch. */
 export function batchMemberOf(member: Omit<BatchMember, "kind" | "load">, plan: Plan): BatchMember | null {
   const { calls, listings, watched } = member.transaction;
-  const { noTouch, reply, user } = member.session.requester;
+  const { author = null, noTouch, reply, user } = member.session.requester;
   const scriptCount = calls.filter(isScript).length;
+  // For CLIENT TRACKING: a batch does not tell which member has changed a key, or which keys its scripts have read.
+  const wantsReads = member.session.reported.report?.wantsReads === true;
+  if (author !== null || (wantsReads && calls.some(({ command }) => readsIndirectly(command)))) return null;
   if (watched.length > 0 || listings !== undefined || plan.isClusterWide || plan.probes.length > 0)
     return null;
   if (plan.gathering === null ? [...plan.shares.values()].some(({ isWhole }) => isWhole) : scriptCount === 0)

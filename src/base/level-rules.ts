@@ -238,6 +238,8 @@ export const ruleLevels = {
   triesPipelines: 18,
   /** ACL rules restrict users to databases, and a call's report has such denials. */
   restrictsDatabases: 18,
+  /** RAFT.CHANGES tells a flush from missing changes, and names the forwarded write that has changed a key. */
+  marksChanges: 18,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -7,6 +7,7 @@ import type { SubscriptionKind } from "../engine/ports/client-port.ts";
 import type { LinkCalls } from "../forwarding/link-calls.ts";
 import { subscriptionKinds } from "../keyspace/subscriber-counts.ts";
 import type { LogIndex, Term } from "../raft/types.ts";
+import { markedKeysOfPlain } from "../server/messaging/key-changes.ts";
 import type { Messaging } from "../server/messaging/messaging.ts";
 import { mayMatchEvents } from "../server/messaging/shard-changes.ts";
 
@@ -36,7 +37,7 @@ interface Listening {
 export class ShardStream {
   readonly watch: ShardWatch;
   readonly kinds: FollowedKinds;
-  /** Every future change of the shard's keys will be received, or all caches flushed. */
+  /** Every future change of the shard's keys will be received, or all keys invalidated. */
   hearsKeys = false;
   readonly #options: ShardStreamOptions;
   /** The messages up to this entry have been delivered; null before the first answer. */
@@ -174,14 +175,16 @@ export class ShardStream {
     const { began, messaging, requests } = this.#options;
     this.#stopKeys();
     if (link === 0) return;
-    const cancel = requests.listen(link, ["track", "1"], (texts) => {
-      if (texts?.[0] !== "keys") return this.#stopKeys();
+    const cancel = requests.listen(link, ["track", "1", "marked"], (texts) => {
+      if (texts?.[0] !== "marked" && texts?.[0] !== "keys") return this.#stopKeys();
       if (!this.hearsKeys) {
         this.hearsKeys = true;
         return began();
       }
-      if (texts[1] !== "1") messaging.tracking.allChanged();
-      messaging.tracking.changedElsewhere(texts.slice(2));
+      const isComplete = texts[1] === "1";
+      const rest = texts.slice(2);
+      if (!isComplete) messaging.tracking.changesMissed();
+      messaging.tracking.changedElsewhere(texts[0] === "marked" ? rest : markedKeysOfPlain(rest, isComplete));
     });
     this.#keys = { link, cancel };
   }
@@ -192,7 +195,7 @@ export class ShardStream {
     this.#keys.cancel();
     requests.tell(this.#keys.link, ["track", "0"]);
     this.#keys = null;
-    if (this.hearsKeys) messaging.tracking.allChanged();
+    if (this.hearsKeys) messaging.tracking.changesMissed();
     this.hearsKeys = false;
     messaging.send();
   }

@@ -63,7 +63,7 @@ export class StreamedChanges implements MessageSource {
   #newStream(watch: ShardWatch, kinds: FollowedKinds): ShardStream {
     const { advanced, clients, clock, config, links } = this.#options;
     // Keys may migrate to the new shard before its changes are received.
-    this.#messaging.tracking.allChanged();
+    this.#messaging.tracking.changesMissed();
     return new ShardStream(watch, kinds, {
       advanced,
       clock,
@@ -72,8 +72,9 @@ export class StreamedChanges implements MessageSource {
       messaging: this.#messaging,
       disconnect: (isAffected) => disconnectSubscribers(clients.values(), isAffected),
       began: () => {
-        // Reads that are under way may be older than the stream.
-        this.#messaging.tracking.recent.noteAll();
+        // Reads that are under way may be older than the stream, and so may the keys that were read meanwhile.
+        this.#messaging.tracking.changesMissed();
+        this.#messaging.send();
         if (!this.isForeign()) for (const done of [...this.#awaitingKeys]) done();
       },
     });

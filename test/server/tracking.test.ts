@@ -36,11 +36,13 @@ class TrackedClient extends RecordingTarget implements TrackingClient {
 class World {
   readonly clients = new Map<number, TrackedClient>();
   readonly outbox = new Outbox();
+  readonly timers: (() => void)[] = [];
   readonly tracking: Tracking;
 
   constructor(keysMax = 0) {
     const clientById = (id: number): TrackedClient | undefined => this.clients.get(id);
     this.tracking = new Tracking({
+      clock: { after: (_, callback) => ({ cancel: () => undefined, place: this.timers.push(callback) }) },
       outbox: this.outbox,
       clientById,
       keysMax: () => keysMax,
@@ -50,7 +52,7 @@ class World {
 
   client(wish: Partial<TrackingOptions> = {}): { client: TrackedClient; tracked: ClientTracking } {
     const client = new TrackedClient(this.clients.size + 1);
-    const tracked = new ClientTracking(client, this.tracking);
+    const tracked = new ClientTracking(client, this.tracking, commands);
     tracked.configure({ ...plainWish, ...wish });
     client.tracking = tracked;
     this.clients.set(client.id, client);
@@ -64,7 +66,8 @@ class World {
   }
 }
 
-const get = new CommandTable(allCommands).find("get") as DataCommand;
+const commands = new CommandTable(allCommands);
+const get = commands.find("get") as DataCommand;
 
 function read(key: string): Request {
   const nobody = { reply: noReply } as Requester;
@@ -134,11 +137,11 @@ describe("Tracking", () => {
     expect([world.tracking.keyCount, world.tracking.itemCount]).toEqual([2, 2]);
   });
 
-  test("allChanged() empties all caches, and forgets what they held", () => {
+  test("flushed() empties all caches, and forgets what they held", () => {
     const world = new World();
     const { client } = world.client();
     world.tracking.remember(client, "a");
-    world.tracking.allChanged();
+    world.tracking.flushed();
     world.change("a");
     expect(client.received).toEqual([["invalidate", null]]);
   });
@@ -163,15 +166,92 @@ describe("broadcasts", () => {
 
   test("spare a client with NOLOOP its own changes only", () => {
     const world = new World();
-    const { client } = world.client({ isBroadcast: true, noLoop: true });
-    const other = world.client({ isBroadcast: true, noLoop: true }).client;
-    world.tracking.keyChanged("mine", client.reply);
-    world.tracking.keyChanged("his", other.reply);
+    const { client, tracked } = world.client({ isBroadcast: true, noLoop: true });
+    const { client: other, tracked: others } = world.client({ isBroadcast: true, noLoop: true });
+    for (const key of ["both", "his"]) world.tracking.keyChanged(key, { author: others, moment: 0 });
+    for (const key of ["both", "mine"]) world.tracking.keyChanged(key, { author: tracked, moment: 0 });
     world.tracking.broadcast();
     expect([client.received, other.received]).toEqual([
-      [["invalidate", ["his"]]],
-      [["invalidate", ["mine"]]],
+      [["invalidate", ["both", "his"]]],
+      [["invalidate", ["both", "mine"]]],
     ]);
+  });
+});
+
+describe("changesMissed()", () => {
+  test("names each held key in a message of its own, and adds the null only for broadcasts", () => {
+    const world = new World();
+    const plain = world.client();
+    const broadcast = world.client({ isBroadcast: true, prefixes: ["a"] });
+    for (const { tracked } of [plain, broadcast]) {
+      tracked.isConfirmed = true;
+      for (const request of ["a1", "a2", "b"].map(read)) {
+        tracked.began(request);
+        tracked.answered(request, true);
+      }
+    }
+    world.tracking.changesMissed();
+    world.outbox.send();
+    expect(plain.client.received.map(([, keys]) => keys)).toEqual([["a1"], ["a2"], ["b"]]);
+    expect(broadcast.client.received.map(([, keys]) => keys)).toEqual([["a1"], ["a2"], null]);
+  });
+
+  test("spreads a large table over several turns, also if a flush or an own write comes in between", () => {
+    const world = new World();
+    const { client, tracked } = world.client({ noLoop: true });
+    for (let at = 0; at < 12_000; at++) world.tracking.remember(client, `k${at}`);
+    world.tracking.changesMissed();
+    world.outbox.send();
+    expect(client.received.length).toBe(5000);
+    world.tracking.keyChanged("k11999", { author: tracked, moment: Infinity });
+    world.tracking.flushed();
+    while (world.timers.length > 0) world.timers.shift()!();
+    expect(new Set(client.received.flatMap(([, keys]) => keys ?? [])).size).toBe(12_000);
+    expect(world.tracking.keyCount).toBe(0);
+  });
+
+  test("keeps tracking the key of a read in flight, whose invalidation a library may handle before the answer", () => {
+    const world = new World();
+    const { client, tracked } = world.client();
+    const request = read("k");
+    tracked.began(request);
+    world.tracking.changesMissed();
+    tracked.answered(request, false);
+    world.change("k");
+    expect(client.received.map(([, keys]) => keys)).toEqual([["k"], ["k"]]);
+  });
+
+  test("knows no more reads of broadcast clients than tracking-table-max-keys", () => {
+    const world = new World(2);
+    const { client } = world.client({ isBroadcast: true });
+    for (const key of ["a", "b", "c"]) world.tracking.remember(client, key);
+    world.outbox.send();
+    expect([client.received, world.tracking.keyCount]).toEqual([[["invalidate", ["a"]]], 0]);
+  });
+});
+
+describe("NOLOOP", () => {
+  test("keeps a key tracked that was read after the own write, although the change arrives after that read", () => {
+    const world = new World();
+    const { client, tracked } = world.client({ noLoop: true });
+    world.tracking.remember(client, "before");
+    tracked.forwarded(7);
+    world.tracking.remember(client, "after");
+    world.tracking.changedElsewhere(["7", "before", "7", "after"]);
+    expect(client.received).toEqual([]);
+    world.tracking.changedElsewhere(["", "before", "", "after"]);
+    expect(client.received).toEqual([["invalidate", ["after"]]]);
+  });
+
+  test("tells a read in flight of another client's change, also if an own one follows", () => {
+    const world = new World();
+    const { client, tracked } = world.client({ noLoop: true });
+    const requests = ["own", "both"].map(read);
+    for (const request of requests) tracked.began(request);
+    tracked.forwarded(7);
+    world.tracking.changedElsewhere(["", "both", "7", "both", "7", "own"]);
+    for (const request of requests) tracked.answered(request, false);
+    expect(client.received).toEqual([["invalidate", ["both"]]]);
   });
 });
 

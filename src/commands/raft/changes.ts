@@ -14,8 +14,14 @@ import { answerTexts } from "../../shard-entries/cross-shard/parts.ts";
 export const pollWaitMs = 500;
 
 /** The poll for the changes of `shardId` after `cursor`. */
-export function changesArgs(shardId: string, kind: ChangeKind, cursor: ChangeCursor): readonly string[] {
-  return [changesCommand.name, shardId, kind, cursor.bufferId, String(cursor.count), String(cursor.revision)];
+export function changesArgs(
+  shardId: string,
+  kind: ChangeKind,
+  cursor: ChangeCursor,
+  readerId: number | null,
+): readonly string[] {
+  const numbers = [cursor.count, cursor.revision].concat(readerId ?? []);
+  return [changesCommand.name, shardId, kind, cursor.bufferId, ...numbers.map(String)];
 }
 
 /** Decodes the answer to a poll. */
@@ -31,10 +37,10 @@ export const changesCommand = localCommand({
   since: "0.12.0",
   summary: "Internal: waits for changes of keys, for the clients of another shard.",
   internal: true,
-  syntax: "shard-id kind buffer-id count:int revision:int",
+  syntax: "shard-id kind buffer-id count:int revision:int [node-id:int]",
   isAllowedForNodes: true,
   run({ client, cluster, config, reply, server }, [, shardId, kind, bufferId = "", ...numbers]) {
-    const [count = null, revision = null] = numbers.map((text) => parseSafeInteger(text));
+    const [count = null, revision = null, readerId = null] = numbers.map((text) => parseSafeInteger(text));
     if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
     if ((kind !== "keys" && kind !== "events") || count === null || revision === null)
       return reply.error(errors.syntax);
@@ -42,9 +48,14 @@ export const changesCommand = localCommand({
     const refusal = server.shardChanges.refusal();
     if (refusal !== null) return reply.error(refusal);
     const later = client.answerLater();
-    server.shardChanges.read(kind, { bufferId, count, revision }, ({ cursor, isComplete, texts }) => {
-      const head = [cursor.bufferId, String(cursor.count), String(cursor.revision), isComplete ? "1" : "0"];
-      later.answer((out) => answerTexts(out, [...head, ...texts]));
-    });
+    server.shardChanges.read(
+      kind,
+      { bufferId, count, revision },
+      readerId,
+      ({ cursor, isComplete, texts }) => {
+        const head = [cursor.bufferId, String(cursor.count), String(cursor.revision), isComplete ? "1" : "0"];
+        later.answer((out) => answerTexts(out, [...head, ...texts]));
+      },
+    );
   },
 });

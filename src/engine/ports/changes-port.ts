@@ -23,6 +23,11 @@ export interface ChangeBatch {
 export interface ChangesPort {
   /** The error reply while this node cannot report changes; else null. */
   refusal(): string | null;
-  /** Calls `done` once: when there are changes after `cursor`, or after `pollWaitMs`. */
-  read(kind: ChangeKind, cursor: ChangeCursor, done: (batch: ChangeBatch) => void): void;
+  /** Calls `done` once: when there are changes after `cursor`, or after `pollWaitMs`. With the id of the reading node, each key comes with its author (server/messaging/key-changes.ts). */
+  read(
+    kind: ChangeKind,
+    cursor: ChangeCursor,
+    readerId: number | null,
+    done: (batch: ChangeBatch) => void,
+  ): void;
 }

@@ -3,6 +3,7 @@
 import type { ChangeCursor } from "../../engine/ports/changes-port.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { ChangeBuffer } from "../../server/messaging/change-buffer.ts";
+import { markedKeysOf, plainBatchOf } from "../../server/messaging/key-changes.ts";
 import type { FollowedKinds } from "../protocol.ts";
 import type { GatewaySubscriptions } from "./gateway-subscriptions.ts";
 import type { MessageBacklog } from "./message-backlog.ts";
@@ -95,19 +96,23 @@ export class PushedChanges {
       this.#position.push(["messages", String(this.#position.index), "0", channel, text]);
   }
 
-  /** The first push says that every later change of a key will be pushed. */
-  track(push: Push): void {
+  /** The first push says that every later change of a key will be pushed. `gatewayId` is null for a gateway that takes only plain keys. */
+  track(push: Push, gatewayId: number | null = null): void {
     const { keys, queuedBytes } = this.#options;
     const tracking = (this.#tracking = {});
     let hasDropped = false;
     const read = (after: ChangeCursor): void =>
-      keys.read(after, ({ cursor, isComplete, texts }) => {
+      keys.read(after, (batch) => {
         if (this.#tracking !== tracking) return;
+        const { cursor, isComplete, texts } =
+          gatewayId === null
+            ? plainBatchOf(batch)
+            : { ...batch, texts: markedKeysOf(batch.changes, gatewayId) };
         const isMissing = !isComplete || after.bufferId === "";
-        // One push that flushes all caches stands for the changes that a slow link has no space for.
+        // One push that invalidates all keys stands for the changes that a slow link has no space for.
         if (queuedBytes() > queuedBytesMax) hasDropped = true;
         else if (isMissing || hasDropped || texts.length > 0) {
-          push(["keys", isMissing || hasDropped ? "0" : "1"].concat(texts));
+          push([gatewayId === null ? "keys" : "marked", isMissing || hasDropped ? "0" : "1"].concat(texts));
           hasDropped = false;
         }
         read(cursor);

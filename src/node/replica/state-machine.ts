@@ -179,7 +179,7 @@ export class StateMachine {
     this.#answered = corruptCount > 0 ? { index: Infinity, position: 0 } : null;
     this.#unrefused = { index: keyspace.lostCount > corruptCount ? 0 : Infinity, position: 0 };
     this.kept?.restored(head.point.index, keyspace.waiters.shared());
-    for (const { index } of keyspace.databases) keyspace.observer?.databaseChanged(index);
+    keyspace.observer?.stateReplaced?.();
     this.#events.settingsChanged(keyspace.settings);
   }
 

@@ -21,7 +21,7 @@ import type {
 } from "../../engine/ports/client-port.ts";
 import { newHandshake, type SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import { Transaction } from "../../engine/transactions/transaction.ts";
-import type { Request, Requester } from "../../engine/requests/request.ts";
+import type { Author, Request, Requester } from "../../engine/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { encodeRequests } from "../../resp/request-encoder.ts";
 import type { ReplicaLink } from "../replicas/replica-link.ts";
@@ -142,6 +142,10 @@ export class Client implements ClientPort, Requester {
 
   set protocol(protocol: 2 | 3) {
     this.#out.protocol = protocol;
+  }
+
+  get author(): Author | null {
+    return this.inbox.author;
   }
 
   get user(): string {

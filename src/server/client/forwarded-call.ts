@@ -4,7 +4,7 @@
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import type { Forwarded, RunnableCommand } from "../../engine/command.ts";
 import type { LaterReply } from "../../engine/ports/client-port.ts";
-import type { Request, Requester } from "../../engine/requests/request.ts";
+import type { Author, Request, Requester } from "../../engine/requests/request.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Client } from "./client.ts";
 import type { Remainder } from "../../engine/ports/continuation.ts";
@@ -44,6 +44,10 @@ export class ForwardedCall implements Requester {
 
   get args(): readonly string[] {
     return this.#sent.args;
+  }
+
+  get author(): Author | null {
+    return this.#client.inbox.author;
   }
 
   get user(): string {

@@ -7,7 +7,7 @@ import type { InboxPort, TrackingOptions } from "../../engine/ports/client-port.
 import { keysTouched } from "../../engine/slots/ownership.ts";
 import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { ClientClass } from "../../config/option.ts";
-import type { Request } from "../../engine/requests/request.ts";
+import type { Author, Request } from "../../engine/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Client } from "./client.ts";
 import type { ClientOutput } from "./client-output.ts";
@@ -66,6 +66,11 @@ export class Inbox implements InboxPort, TrackingClient {
     return this.#out.reply;
   }
 
+  /** As in `Requester`. */
+  get author(): Author | null {
+    return this.tracking?.noLoop === true ? this.tracking : null;
+  }
+
   get clientClass(): ClientClass {
     return this.subscriber.isActive ? "pubsub" : "normal";
   }
@@ -106,11 +111,20 @@ export class Inbox implements InboxPort, TrackingClient {
   track(options: TrackingOptions | null): void {
     if (options === null) this.tracking = null;
     else {
-      this.tracking ??= new ClientTracking(this, this.#messaging.tracking);
+      this.tracking ??= new ClientTracking(this, this.#messaging.tracking, this.#client.context.commands);
       this.tracking.configure(options);
     }
     this.#messaging.trackingChanged(this);
-    if (options !== null) this.#awaitOthers((done) => this.#messaging.source.afterTracking(done));
+    const { tracking } = this;
+    if (tracking === null) return;
+    this.#awaitOthers((done) => {
+      const isWaiting = this.#messaging.source.afterTracking(() => {
+        tracking.isConfirmed = true;
+        done();
+      });
+      tracking.isConfirmed ||= !isWaiting;
+      return isWaiting;
+    });
   }
 
   confirmWhenReported(): void {
@@ -150,8 +164,9 @@ export class Inbox implements InboxPort, TrackingClient {
   prepare(request: Request): void {
     this.#messaging.source.beforeCommand();
     if (this.tracking === null) return;
-    // The report also tells the leader that the client tracks keys: see returnable-writes.ts.
-    if (readsIndirectly(request.command) || (request.isWrite && this.#mayEvict))
+    // The report also tells the leader that the client tracks keys: see returnable-writes.ts. And it keeps a write out of the transactions
+    // that the pipelines of several clients share, whose changes have no author.
+    if (readsIndirectly(request.command) || (request.isWrite && (this.tracking.noLoop || this.#mayEvict)))
       request.report = new CallReport(true);
   }
 

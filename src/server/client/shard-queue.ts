@@ -1,7 +1,7 @@
 // The requester of one client's commands in one shard. It passes every event on to the client's queues (shard-queues.ts).
 
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
-import type { Request, Requester } from "../../engine/requests/request.ts";
+import type { Author, Request, Requester } from "../../engine/requests/request.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { ShardQueues } from "./shard-queues.ts";
 
@@ -21,6 +21,10 @@ export class ShardQueue implements Requester {
   constructor(queues: ShardQueues, isHere: boolean) {
     this.#queues = queues;
     this.isHere = isHere;
+  }
+
+  get author(): Author | null {
+    return this.#queues.client.inbox.author;
   }
 
   get user(): string {

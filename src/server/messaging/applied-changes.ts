@@ -64,6 +64,7 @@ export class AppliedChanges implements MessageSource {
       readersChanged: () => this.trackingChanged(),
     });
     this.#keyWatch = new KeyWatch({
+      nodeId: () => options.cluster.nodeId,
       buffer: this.shardChanges.keys,
       tracking,
       eventClasses: config.watch("notify-keyspace-events"),
@@ -87,7 +88,7 @@ export class AppliedChanges implements MessageSource {
   /** Without a leader no changes arrive, so the clients' caches are invalidated. */
   leaderChanged(hasLeader: boolean): void {
     if (this.#hasLeader && !hasLeader) {
-      this.#messaging.tracking.allChanged();
+      this.#messaging.tracking.changesMissed();
       this.shardChanges.keys.interrupt();
       this.#messaging.tracking.send();
     }

@@ -6,6 +6,7 @@
 import type { Clock, Timer } from "../../base/clock.ts";
 import { pollWaitMs } from "../../commands/raft/changes.ts";
 import type { ChangeBatch, ChangeCursor } from "../../engine/ports/changes-port.ts";
+import type { PassedFrom } from "../../engine/requests/request.ts";
 
 export interface ChangeBufferOptions {
   readonly clock: Clock;
@@ -21,9 +22,16 @@ export interface ChangeBufferOptions {
   readonly readersChanged: () => void;
 }
 
-interface Change {
+export interface Change {
   readonly revision: number;
   readonly texts: readonly string[];
+  /** Of the write that has made it, if that was forwarded. */
+  readonly origin: PassedFrom | null;
+}
+
+/** A `ChangeBatch` before it is encoded. */
+export interface BufferedBatch extends Omit<ChangeBatch, "texts"> {
+  readonly changes: readonly Change[];
 }
 
 /** Beyond this, the older half is dropped. */
@@ -55,8 +63,8 @@ export class ChangeBuffer {
   }
 
   /** `isLogged` is false for what only this node has seen, and which has not moved the revision. */
-  add(texts: readonly string[], isLogged = true): void {
-    this.#changes.push({ revision: this.#options.revision() + (isLogged ? 0 : 0.5), texts });
+  add(texts: readonly string[], isLogged = true, origin: PassedFrom | null = null): void {
+    this.#changes.push({ revision: this.#options.revision() + (isLogged ? 0 : 0.5), texts, origin });
     this.#sizeBytes += bytesOf(texts);
     if (this.#sizeBytes > sizeBytesMax) {
       const dropped = this.#changes.splice(0, Math.ceil(this.#changes.length / 2));
@@ -77,7 +85,7 @@ export class ChangeBuffer {
   }
 
   /** As `ChangesPort.read`. */
-  read(cursor: ChangeCursor, done: (batch: ChangeBatch) => void): void {
+  read(cursor: ChangeCursor, done: (batch: BufferedBatch) => void): void {
     const { clock, runId } = this.#options;
     this.#renewLease();
     const answer = (): void => {
@@ -95,7 +103,7 @@ export class ChangeBuffer {
     return this.#droppedCount + this.#changes.length;
   }
 
-  #batchAfter({ bufferId, count, revision }: ChangeCursor): ChangeBatch {
+  #batchAfter({ bufferId, count, revision }: ChangeCursor): BufferedBatch {
     const { filledAfter, runId } = this.#options;
     const keptAfter = Math.max(this.#droppedRevision, filledAfter?.() ?? Infinity);
     const isComplete = bufferId === runId && count >= this.#droppedCount;
@@ -103,7 +111,7 @@ export class ChangeBuffer {
     return {
       cursor: { bufferId: runId, count: this.#count, revision: Math.max(revision, this.#options.revision()) },
       isComplete: isComplete || revision >= keptAfter,
-      texts: unread.flatMap((change) => (change.revision > revision ? change.texts : [])),
+      changes: unread.filter((change) => change.revision > revision),
     };
   }
 

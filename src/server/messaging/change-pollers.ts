@@ -1,20 +1,23 @@
 // Polls one node of every other shard for one kind of changes (change-buffer.ts), while clients of this node want them.
 
 import type { Clock } from "../../base/clock.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { ChangeCursor, ChangeKind } from "../../engine/ports/changes-port.ts";
 import type { FollowerMode } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import { batchIn, changesArgs, pollWaitMs } from "../../commands/raft/changes.ts";
 import type { Config } from "../../config/config.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { markedKeysOfPlain } from "./key-changes.ts";
 
 export interface ChangePollersOptions {
   readonly kind: ChangeKind;
   readonly clock: Clock;
   readonly config: Config;
-  readonly cluster: Pick<ClusterPort, "keyspace" | "shards">;
+  readonly cluster: Pick<ClusterPort, "keyspace" | "nodeId" | "shards">;
   readonly followerMode: () => FollowerMode;
   readonly isWanted: () => boolean;
+  /** Keys come as pairs (key-changes.ts). */
   readonly heard: (texts: readonly string[]) => void;
   /** Changes may have been missed, or will be. */
   readonly missed: () => void;
@@ -100,19 +103,23 @@ export class ChangePollers {
     if (address === undefined || cluster.shards === null) return this.#answered(reader, null);
     reader.address = address;
     const timeoutMs = pollWaitMs + 2 * config.get("election-timeout");
-    cluster.shards.poll(address, changesArgs(shardId, kind, cursor), timeoutMs, (answer) => {
-      if (this.#readers.get(shardId) === reader) this.#answered(reader, answer);
+    const isMarked = kind === "keys" && rulesAt(cluster.shards.levelOf(shardId)).marksChanges;
+    const args = changesArgs(shardId, kind, cursor, isMarked ? cluster.nodeId : null);
+    cluster.shards.poll(address, args, timeoutMs, (answer) => {
+      if (this.#readers.get(shardId) === reader) this.#answered(reader, answer, isMarked);
     });
   }
 
-  #answered(reader: Reader, answer: ReplyValue | null): void {
-    const { clock, heard, missed } = this.#options;
+  #answered(reader: Reader, answer: ReplyValue | null, isMarked = false): void {
+    const { clock, heard, kind, missed } = this.#options;
     if (answer?.kind === "array") {
       const batch = batchIn(answer.items.map((item) => (item.kind === "bulk" ? item.text : "")));
-      if (!batch.isComplete && reader.state !== "starting") missed();
+      const hasGap = !batch.isComplete && reader.state !== "starting";
+      if (hasGap) missed();
       if (!batch.isComplete && reader.cursor.bufferId !== "") this.#options.incomplete?.(reader.shardId);
       Object.assign(reader, { state: "hearing", cursor: batch.cursor, failureCount: 0 });
-      if (batch.texts.length > 0) heard(batch.texts);
+      const texts = kind === "keys" && !isMarked ? markedKeysOfPlain(batch.texts, !hasGap) : batch.texts;
+      if (texts.length > 0) heard(texts);
       clock.endOfTurn(() => this.#request(reader));
     } else {
       reader.state = "failing";

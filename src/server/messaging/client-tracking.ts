@@ -4,17 +4,24 @@
 // change that the answer does not show yet may be applied and invalidated before the answer arrives. Each read therefore records
 // when it began, and keys that have changed since are invalidated again after the answer. So are keys of other shards whose
 // changes this node does not receive. Scripts, transactions and SORT_RO report the keys that they have read; without a report the
-// client must flush its cache.
+// keys that the call names are tracked, and a null stands for any others.
+//
+// Keys that are invalidated after the answer stay tracked. A library may handle the invalidation before it has stored the answer, and would then never hear of the key again.
 
 import { readsIndirectly, type ReportedReads } from "../../engine/call-report.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import type { TrackingPort, TrackingOptions } from "../../engine/ports/client-port.ts";
-import type { Request } from "../../engine/requests/request.ts";
+import type { Author, Request } from "../../engine/requests/request.ts";
+import { isTransaction } from "../../engine/slots/footprint.ts";
+import { type FoundCall, foundCalls } from "../../engine/slots/named-keys.ts";
+import { keysTouched } from "../../engine/slots/ownership.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import { transactionOf } from "../../engine/transactions/codec.ts";
 import type { Tracking, TrackingClient } from "./tracking.ts";
 
 /** Exists while tracking is on for the client. */
-export class ClientTracking implements TrackingPort {
+export class ClientTracking implements TrackingPort, Author {
   redirectId = 0;
   isBroadcast = false;
   optIn = false;
@@ -24,16 +31,22 @@ export class ClientTracking implements TrackingPort {
   prefixes: readonly string[] = [];
   /** CLIENT CACHING has come just before. */
   isCachingGiven = false;
+  /** CLIENT TRACKING ON has been answered, so the client may hold keys. */
+  isConfirmed = false;
   readonly #client: TrackingClient;
   readonly #tracking: Tracking;
+  readonly #commands: CommandTable;
   /** Each read in flight whose answer the client may cache, and when it began. */
   readonly #reads = new Map<Request, number>();
   /** Reads that came back unexecuted and begin again: CLIENT CACHING may have been meant for them. */
   #returned = 0;
+  /** A key has been remembered since `wroteUnknownKeys`. */
+  #hasRead = false;
 
-  constructor(client: TrackingClient, tracking: Tracking) {
+  constructor(client: TrackingClient, tracking: Tracking, commands: CommandTable) {
     this.#client = client;
     this.#tracking = tracking;
+    this.#commands = commands;
   }
 
   /** Applies new options; prefixes are added to the existing ones. */
@@ -60,28 +73,45 @@ export class ClientTracking implements TrackingPort {
     const beganAt = this.#reads.get(request);
     if (beganAt === undefined) return;
     this.#reads.delete(request);
+    const { args, command } = request;
     const reads = readsOf(request);
+    const known = reads ?? { current: [...keysTouched(this.#commands, command, args)], rewritten: [] };
+    const stale = this.#keep(known, isFromHere ? null : beganAt);
     // This node sees every change in its own shard, and a broadcast client is told of those whatever it has read.
-    if (this.isBroadcast && isFromHere) return;
-    if (reads === null) this.#tracking.tell(this.#client, null);
-    else {
-      const stale = this.#keep(reads, isFromHere ? null : beganAt);
-      if (stale.length === 0) return;
+    if (!this.isBroadcast || !isFromHere) {
       this.#tracking.tell(this.#client, stale);
+      if (reads === null && this.#callsOf(request).some((call) => readsIndirectly(call.command)))
+        this.#tracking.tell(this.#client, null);
     }
     this.#tracking.send();
   }
 
-  /** Remembers the keys that the client may keep, and returns the others. `beganAt` is null for an answer from this node. */
+  /** Remembers the keys, and returns those that the client must not keep. `beganAt` is null for an answer from this node. */
   #keep({ current, rewritten }: ReportedReads, beganAt: number | null): string[] {
     const tracking = this.#tracking;
     const stale = new Set(this.noLoop || this.isBroadcast ? [] : rewritten);
     for (const key of current) {
-      if (tracking.isForeign(key) || (beganAt !== null && tracking.recent.hasChangedSince(beganAt, key)))
-        stale.add(key);
-      else if (!this.isBroadcast) tracking.remember(this.#client, key);
+      if (this.isBroadcast && !this.#coversKey(key)) continue;
+      const hasChanged =
+        beganAt !== null && tracking.recent.hasChangedSince(beganAt, key, this.noLoop ? this : null);
+      if (hasChanged || tracking.isForeign(key)) stale.add(key);
+      tracking.remember(this.#client, key);
+      this.#hasRead = true;
     }
-    return [...stale].filter((key) => !this.isBroadcast || this.#coversKey(key));
+    return [...stale];
+  }
+
+  /** The commands of a transaction, or the request itself. */
+  #callsOf(request: Request): readonly FoundCall[] {
+    return isTransaction(request)
+      ? foundCalls(this.#commands, transactionOf(request.args)?.calls ?? [])
+      : [request];
+  }
+
+  /** As in `Author`. */
+  forwarded(requestId: number): void {
+    const { ownWrites, recent } = this.#tracking;
+    ownWrites.add(requestId, { author: this, moment: recent.advance() });
   }
 
   /** Another shard may have changed `keys` for this client: it forgets those that it may hold, without waiting for word from there. */
@@ -95,7 +125,10 @@ export class ClientTracking implements TrackingPort {
 
   /** This node cannot tell in time which keys a write of this client has changed. */
   wroteUnknownKeys(): void {
-    this.#tracking.tell(this.#client, null);
+    if (this.noLoop) return;
+    if (this.#hasRead) this.#tracking.changesMissedBy(this.#client);
+    else if (this.isBroadcast) this.#tracking.tell(this.#client, null);
+    this.#hasRead = false;
     this.#tracking.send();
   }
 

@@ -1,15 +1,17 @@
 // What happens to keys, told to those of this node's clients who want to know: as keyspace notifications, and to those who
 // cache what they read. It listens only while there is someone, so that others pay nothing.
 
-import { type ChangeEvent, isVisibleToClients } from "../../keyspace/change-events.ts";
-import type { ChangingCommand, KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
-import { noReply } from "../../resp/no-reply.ts";
+import type { PassedFrom } from "../../engine/requests/request.ts";
+import { type ChangeEvent, isAutomatic, isVisibleToClients } from "../../keyspace/change-events.ts";
+import type { ChangeSender, ChangingCommand, KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
 import type { ChangeBuffer } from "./change-buffer.ts";
 import { eventsOf } from "../../engine/key-events.ts";
+import type { OwnWrite } from "./own-writes.ts";
 import type { Tracking } from "./tracking.ts";
 
 export interface KeyWatchOptions {
   readonly tracking: Tracking;
+  readonly nodeId: () => number;
   /** notify-keyspace-events */
   readonly eventClasses: () => ReadonlySet<string>;
   /** `isLogged`: every node of the shard publishes the same. */
@@ -20,10 +22,14 @@ export interface KeyWatchOptions {
 
 export class KeyWatch implements KeyspaceObserver {
   readonly #options: KeyWatchOptions;
-  /** The command that makes the changes, and where its reply goes. */
+  /** The command that makes the changes, and whose it is. */
   #command: ChangingCommand | null = null;
-  #author: object | null = null;
-  #isAllChanged = false;
+  #write: OwnWrite | null = null;
+  #origin: PassedFrom | null = null;
+  /** The running command has flushed a database. */
+  #isFlushRecorded = false;
+  #isFlushed = false;
+  #isReplaced = false;
 
   constructor(options: KeyWatchOptions) {
     this.#options = options;
@@ -40,25 +46,34 @@ export class KeyWatch implements KeyspaceObserver {
     );
   }
 
-  commandBegins(command: ChangingCommand, reply: object | null): void {
+  commandBegins(command: ChangingCommand, reply: object | null, sender?: ChangeSender): void {
     this.#command = command;
-    // Where nobody reads the reply, nobody here has sent the command.
-    if (reply !== null) this.#author = reply === noReply ? null : reply;
+    this.#isFlushRecorded = false;
+    if (reply === null) return;
+    const { nodeId, tracking } = this.#options;
+    const origin = sender?.origin ?? null;
+    // The object of a request's origin is reused.
+    this.#origin = origin === null ? null : { node: origin.node, requestId: origin.requestId };
+    if (origin !== null)
+      this.#write = origin.node === nodeId() ? tracking.ownWrites.get(origin.requestId) : null;
+    else this.#write = tracking.writeOf(sender?.requester?.author ?? null, reply);
   }
 
   /** Tells of databases that have changed as a whole: once, though FLUSHALL changes them all. */
   tellAll(): void {
-    if (!this.#isAllChanged) return;
-    this.#isAllChanged = false;
-    this.#options.tracking.allChanged();
+    if (this.#isReplaced) this.#options.tracking.changesMissed();
+    if (this.#isFlushed) this.#options.tracking.flushed();
+    this.#isReplaced = this.#isFlushed = false;
   }
 
   keyChanged(changed: ChangeEvent): void {
     if (!isVisibleToClients(changed)) return;
     const { change, dbIndex, event, key } = changed;
-    // Between commands keys expire, which is nobody's doing.
-    this.#options.tracking.keyChanged(key, change === "expired" ? null : this.#author);
-    if (this.#options.buffer.isRead) this.#options.buffer.add([key]);
+    const { buffer, tracking } = this.#options;
+    // Keys expire and are evicted between commands too, which is nobody's doing.
+    const isAsked = !isAutomatic(change, event);
+    tracking.keyChanged(key, isAsked ? this.#write : null);
+    if (buffer.isRead) buffer.add([key], true, isAsked ? this.#origin : null);
     eventsOf(change, event, this.#command, (eventClass, name) =>
       this.#notify(eventClass, name, dbIndex, key),
     );
@@ -69,7 +84,14 @@ export class KeyWatch implements KeyspaceObserver {
   }
 
   databaseChanged(): void {
-    this.#isAllChanged = true;
+    if (this.#command?.swapsDatabases === true) return this.stateReplaced();
+    const { buffer } = this.#options;
+    if (buffer.isRead && !this.#isFlushRecorded) buffer.add([]);
+    this.#isFlushed = this.#isFlushRecorded = true;
+  }
+
+  stateReplaced(): void {
+    this.#isReplaced = true;
     this.#options.buffer.interrupt();
   }
 

@@ -61,10 +61,15 @@ export class Messaging {
     const { config, clock, clients } = options;
     this.monitors = new Monitors(clock);
     this.tracking = new Tracking({
+      clock,
       outbox: this.#outbox,
       clientById: (id) => clients.get(id)?.inbox,
       keysMax: config.watch("tracking-table-max-keys"),
       isForeign: (key) => this.source.isForeign(key),
+    });
+    config.onChange("tracking-table-max-keys", () => {
+      this.tracking.trim();
+      clock.endOfTurn(() => this.tracking.send());
     });
     this.#sentinelEvents =
       options.node &&

@@ -4,8 +4,17 @@
 
 const keysMax = 10_000;
 
+/** The changes of one key. */
+interface LastChanges {
+  readonly moment: number;
+  /** As `OwnWrite.author`; null for any other client. */
+  readonly author: object | null;
+  /** The moment of the last change by anybody but `author`. */
+  readonly otherMoment: number;
+}
+
 export class RecentChanges {
-  readonly #lastChange = new Map<string, number>();
+  readonly #lastChanges = new Map<string, LastChanges>();
   #count = 1;
   /** At this moment everything counts as changed. */
   #allAt = 0;
@@ -15,17 +24,30 @@ export class RecentChanges {
     return this.#count;
   }
 
-  note(key: string): void {
-    this.#lastChange.set(key, ++this.#count);
-    if (this.#lastChange.size > keysMax) this.noteAll();
+  /** Returns a moment that is later than all earlier ones. */
+  advance(): number {
+    return ++this.#count;
+  }
+
+  note(key: string, author: object | null = null): void {
+    const otherMoment = author === null ? 0 : this.#lastMoment(key, author);
+    this.#lastChanges.set(key, { moment: this.advance(), author, otherMoment });
+    if (this.#lastChanges.size > keysMax) this.noteAll();
   }
 
   noteAll(): void {
-    this.#lastChange.clear();
-    this.#allAt = ++this.#count;
+    this.#lastChanges.clear();
+    this.#allAt = this.advance();
   }
 
-  hasChangedSince(moment: number, key: string): boolean {
-    return moment < this.#allAt || moment < (this.#lastChange.get(key) ?? 0);
+  /** The changes by `ignored` do not count. */
+  hasChangedSince(moment: number, key: string, ignored: object | null = null): boolean {
+    return moment < this.#allAt || moment < this.#lastMoment(key, ignored);
+  }
+
+  #lastMoment(key: string, ignored: object | null): number {
+    const last = this.#lastChanges.get(key);
+    if (last === undefined) return 0;
+    return ignored !== null && last.author === ignored ? last.otherMoment : last.moment;
   }
 }

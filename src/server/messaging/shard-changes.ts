@@ -11,6 +11,7 @@ import type { Config } from "../../config/config.ts";
 import { errors } from "../../resp/errors.ts";
 import { ChangeBuffer } from "./change-buffer.ts";
 import { ChangePollers } from "./change-pollers.ts";
+import { markedKeysOf, plainBatchOf } from "./key-changes.ts";
 import type { MessageGaps } from "./message-gaps.ts";
 import type { Subscriptions } from "./subscriptions.ts";
 import type { Tracking } from "./tracking.ts";
@@ -51,18 +52,19 @@ export class ShardChanges implements ChangesPort {
     this.keys = new ChangeBuffer({ ...options, revision });
     const filledAfter = (): number => cluster.keyspace?.loadedRevision ?? 0;
     this.#events = new ChangeBuffer({ ...options, revision, filledAfter });
+    const missed = (): void => {
+      tracking.changesMissed();
+      options.clock.endOfTurn(() => tracking.send());
+    };
     this.keyReaders = new ChangePollers({
       ...options,
       followerMode: this.#followerMode,
       kind: "keys",
       isWanted: () => tracking.clientCount > 0,
-      heard: (keys) => tracking.changedElsewhere(keys),
-      missed() {
-        tracking.allChanged();
-        options.clock.endOfTurn(() => tracking.send());
-      },
-      // Reads that are under way may be older than the polls.
-      began: () => tracking.recent.noteAll(),
+      heard: (pairs) => tracking.changedElsewhere(pairs),
+      missed,
+      // Reads that are under way may be older than the polls, and so may the keys that were read meanwhile.
+      began: missed,
     });
     this.eventReaders = new ChangePollers({
       ...options,
@@ -84,8 +86,19 @@ export class ShardChanges implements ChangesPort {
     return this.#options.cluster.stateError() ?? (this.#options.isCurrent() ? null : errors.clusterDown);
   }
 
-  read(kind: ChangeKind, cursor: ChangeCursor, done: (batch: ChangeBatch) => void): void {
-    (kind === "keys" ? this.keys : this.#events).read(cursor, done);
+  read(
+    kind: ChangeKind,
+    cursor: ChangeCursor,
+    readerId: number | null,
+    done: (batch: ChangeBatch) => void,
+  ): void {
+    (kind === "keys" ? this.keys : this.#events).read(cursor, (batch) =>
+      done(
+        kind === "keys" && readerId !== null
+          ? { ...batch, texts: markedKeysOf(batch.changes, readerId) }
+          : plainBatchOf(batch),
+      ),
+    );
   }
 
   /** Records a keyspace notification; also without a reader, since one may come from a node of this shard that has died. */

@@ -12,6 +12,7 @@
 //   unfollow                        no reply
 //   subscribe all kinds { kind name count }     1 once PUBLISH counts these subscribers. With all = 1 they replace the earlier ones
 //   track on                        any number of `keys complete key …`. With complete = 0, as in the first, any key may have changed
+//   track 1 marked                  the same, but `marked complete { mark key }` (server/messaging/key-changes.ts)
 //   call command argument …         the reply of a local command that the node runs as the request's user
 //   cancel request-id               no reply; ends such a call
 //   push-users name …               1 once the other shards have these users

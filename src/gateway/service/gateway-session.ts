@@ -284,7 +284,7 @@ export class GatewaySession implements TargetSession {
       case "subscribe":
         return this.#subscribe(words, (isCounted) => answer(isCounted ? yes : no));
       case "track":
-        return this.#track(first === "1" && this.#mayTrack, answer);
+        return this.#track(first === "1" && this.#mayTrack, answer, second === "marked");
       case "call":
         return this.#call({ ...request, args: words });
       case "cancel":
@@ -337,9 +337,9 @@ export class GatewaySession implements TargetSession {
     if (!node.afterEviction(confirm)) confirm();
   }
 
-  #track(isOn: boolean, answer: (texts: readonly string[]) => void): void {
+  #track(isOn: boolean, answer: (texts: readonly string[]) => void, isMarked = false): void {
     this.#tracking = isOn ? { lossRevision: this.users.lossRevision, answer } : null;
-    if (isOn) return this.changes.track(answer);
+    if (isOn) return this.changes.track(answer, isMarked ? this.from : null);
     this.changes.stopTracking();
     answer(["refused"]);
   }

@@ -10,6 +10,7 @@ import { clusterPortOf } from "./gateway/cluster-port.ts";
 import { type CommandHost, gatewayCommandsOf } from "./gateway/commands.ts";
 import { gatewayFieldsOf, readinessOf, statusSourceOf } from "./gateway/gateway-status.ts";
 import { Gateway, type GatewayOptions } from "./gateway/gateway.ts";
+import { HomeClock } from "./gateway/home-clock.ts";
 import { keepingOwnMessagesInOrder } from "./gateway/own-messages.ts";
 import { StreamedChanges } from "./gateway/streamed-changes.ts";
 import type { Definitions } from "./keyspace/definitions.ts";
@@ -52,16 +53,19 @@ export class ServingGateway {
   readonly shutdown: Shutdown;
   readonly #options: ServingGatewayOptions;
   readonly #linkOptions: TransportOptions;
+  readonly #clock: HomeClock;
   #router: Router;
   #dispatch: Router["dispatch"];
-  /** The clients that have come before the cluster's users were known. */
+  /** The clients that have come before the cluster's users and time were known. */
   readonly #early: HeldClients;
   /** Set while the server is made. */
   #changes!: StreamedChanges;
   #hasUsers = false;
   #wasReady = false;
 
-  constructor(options: ServingGatewayOptions) {
+  constructor(given: ServingGatewayOptions) {
+    this.#clock = new HomeClock(given.clock);
+    const options = { ...given, clock: this.#clock };
     const { clock, config, configFile, machine, memory, random } = options;
     this.#options = options;
     const commands = new CommandTable(gatewayCommandsOf(allCommands, () => this.host));
@@ -90,7 +94,7 @@ export class ServingGateway {
       node: null,
       dispatcher: {
         dispatch: (client, sent) =>
-          this.#hasUsers && this.gateway.links.isAgreed
+          this.#hasUsers && this.#clock.isSet && this.gateway.links.isAgreed
             ? this.#dispatch(client, sent)
             : this.#early.hold(client, stringsOf(sent), this.gateway.waitRefusal()),
       },
@@ -172,6 +176,7 @@ export class ServingGateway {
   #changed(isTick: boolean): void {
     const { events, logger } = this.#options;
     const { isReady } = this.gateway;
+    this.#clock.update(this.gateway.links, () => this.#early.resumeAll());
     this.#changes.update(isTick);
     this.server.messaging.send();
     if (isReady !== this.#wasReady) {

@@ -105,7 +105,8 @@ export class ServingNode {
         failed: (error) => events.failed(error),
       },
     });
-    const router = new Router({ commands, node: this.node, local: this.node, config, clock });
+    const { node } = this;
+    const router = new Router({ commands, node, local: node, config, clock: node.life.clock });
     this.shutdown = this.#makeShutdown(options, router);
     const runId = randomHex(random, 40);
     this.server = new Server({
@@ -136,14 +137,15 @@ export class ServingNode {
       runId,
       configFile: configFile ?? "",
     });
-    this.#gateways = new GatewayService({
-      ...options,
-      node: this.node,
-      server: this.server,
-      keys: this.#changes.shardChanges.keys,
-    });
+    this.#gateways = this.#makeGateways();
     if (config.firstUsers.definitions.length > 0)
       this.server.access.follow(usersBeforeCluster(config), false);
+  }
+
+  #makeGateways(): GatewayService {
+    const { node, server } = this;
+    const { keys } = this.#changes.shardChanges;
+    return new GatewayService({ ...this.#options, clock: node.life.clock, keys, node, server });
   }
 
   #makeChanges(messaging: Messaging, clients: MessagingClients, runId: string): AppliedChanges {

@@ -240,6 +240,8 @@ export const ruleLevels = {
   restrictsDatabases: 18,
   /** RAFT.CHANGES tells a flush from missing changes, and names the forwarded write that has changed a key. */
   marksChanges: 18,
+  /** A leader tells other nodes how many copies its writes have, and how much memory is left. */
+  answersLeaderQuestions: 18,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

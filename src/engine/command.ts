@@ -261,6 +261,8 @@ export interface LocalCommand extends CommandFacts {
   readsReplicated?(context: LocalContext, args: readonly string[]): boolean;
   /** The credentials that the call may present. A gateway has a server check them first. */
   loginOf?(args: readonly string[]): Omit<Login, "command"> | null;
+  /** The users by which the call selects clients. A gateway knows only some users, and has a server check that the others exist. */
+  selectedUsersOf?(args: readonly string[]): readonly string[];
   /** Answers a call from a script, with the same reply on every replica. Without it, the call is refused. */
   runInScript?(context: ScriptCallContext, args: readonly string[]): void;
   run(context: LocalContext, args: readonly string[]): void;

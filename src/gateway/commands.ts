@@ -10,13 +10,14 @@ import {
   type RunnableCommand,
 } from "../engine/command.ts";
 import type { LocalContext } from "../engine/context.ts";
+import { isErrorReply } from "../engine/slots/encoded-replies.ts";
 import { errors } from "../resp/errors.ts";
 import { gatewayErrors } from "../resp/gateway-errors.ts";
 import type { Field } from "../server/metrics/info-section.ts";
 import type { Server } from "../server/server.ts";
 import type { ClusterLinks } from "./cluster-links.ts";
 import { runConfigGet, runConfigSet } from "./configuration.ts";
-import { runInfo } from "./info.ts";
+import { runInfo, runResetStat } from "./info.ts";
 import type { Logins } from "./logins.ts";
 import { callServer } from "./server-calls.ts";
 
@@ -35,6 +36,7 @@ type Handler = (host: CommandHost, context: LocalContext, args: readonly string[
 const merged: ReadonlyMap<string, Handler> = new Map([
   ["info", runInfo],
   ["config|get", runConfigGet],
+  ["config|resetstat", runResetStat],
   ["config|set", runConfigSet],
 ]);
 
@@ -65,6 +67,8 @@ function adapted(command: RunnableCommand, outer: Command, host: () => CommandHo
   }
   if (command.loginOf !== undefined)
     return replacedBy((context, args) => logIn(host(), command, context, args));
+  if (command.selectedUsersOf !== undefined)
+    return replacedBy((context, args) => selectClients(host(), command, context, args));
   if (isAboutGateway(command) || outer.onGateway === "local") return command;
   const handler = merged.get(fullName);
   if (handler !== undefined) return replacedBy((context, args) => handler(host(), context, args));
@@ -83,6 +87,25 @@ function isAboutGateway({ group, name, needsConnection, onGateway }: LocalComman
     group === "connection" ||
     group === "transactions" ||
     name === "help"
+  );
+}
+
+/** Runs the command once a server has confirmed that its users exist. The server gets the same command with an id that no client has. */
+function selectClients(
+  { links, server }: CommandHost,
+  command: LocalCommand,
+  context: LocalContext,
+  args: readonly string[],
+): void {
+  const unknown = command.selectedUsersOf!(args).filter((name) => server.access.user(name) === undefined);
+  const client = server.clientById(context.client.id);
+  if (unknown.length === 0 || client === undefined) return command.run(context, args);
+  const later = client.answerLater();
+  const filters = unknown.flatMap((name) => ["USER", name]).concat("ID", String(Number.MAX_SAFE_INTEGER));
+  callServer(links, context, { args: args.slice(0, 2).concat(filters) }, (reply) =>
+    later.answer(() =>
+      isErrorReply(reply) ? client.pass(bytesOf(reply)) : command.run(client.context, args),
+    ),
   );
 }
 

@@ -1,30 +1,45 @@
-// What a node would ask of its own replica, and a gateway asks the leader of its home shard.
+// What a node would ask of its own replica, and a gateway asks the leader of its home shard, or of the shard that a client uses.
 
 import type { Clock } from "../base/clock.ts";
 import type { Config } from "../config/config.ts";
-import type { ClientPort } from "../engine/ports/client-port.ts";
-import { integerIn, textsIn } from "../engine/slots/encoded-replies.ts";
+import type { CallOutcome } from "../engine/slots/call-outcome.ts";
+import { textsIn } from "../engine/slots/encoded-replies.ts";
+import type { LeaderRequest } from "../forwarding/link-calls.ts";
+import { CopyCounts, type CopyCountsOptions, countedBy } from "../node/requests/copy-counts.ts";
+import type { ShardLeaders } from "../node/requests/leader-questions.ts";
+import type { ShardId } from "../shard-state/slot-table.ts";
 import { certainCopies } from "../shard-state/witnesses.ts";
 import type { ClusterLinks } from "./cluster-links.ts";
 
 export interface HomeCallsOptions {
   readonly clock: Clock;
   readonly config: Config;
-  readonly links: Pick<ClusterLinks, "home" | "homeLink" | "requests">;
+  readonly links: Pick<ClusterLinks, "home" | "homeLink" | "linkTo" | "requests">;
+  readonly remoteShards: CopyCountsOptions["remoteShards"];
 }
 
 /** One for each gateway. */
-export class HomeCalls {
+export class HomeCalls implements ShardLeaders {
+  readonly copies: CopyCounts;
   readonly #options: HomeCallsOptions;
   /** The callers of `catchUp` in this turn. */
   readonly #catchingUp: ((hasCaughtUp: boolean) => void)[] = [];
   /** When the home last had a leader, on the monotonic clock. */
   #ledMs = -Infinity;
-  /** By client, what ends its WAIT; with `answers`, it gets a reply. */
-  readonly #waits = new Map<object, (answers: boolean) => void>();
 
   constructor(options: HomeCallsOptions) {
+    const { config, links } = options;
     this.#options = options;
+    this.copies = new CopyCounts({
+      ...options,
+      homeId: () => links.home?.id ?? "",
+      certainAtHome: () => certainCopies(links.home?.nodes.length ?? 0, links.home?.state?.witnessCount ?? 0),
+      count: (client, shardId, { timeoutMs, wanted }, counted) => {
+        const args = ["call", "wait", String(wanted), String(timeoutMs)];
+        const question = { args, client: { user: client.user }, waitMs: config.get("leader-wait-timeout") };
+        return this.ask(shardId, question, countedBy(counted));
+      },
+    });
   }
 
   /** As `ClusterPort.catchUp`. Once the leader has been missing for a while, it returns false at once. */
@@ -59,32 +74,13 @@ export class HomeCalls {
     );
   }
 
-  /** As `ClusterPort.waitForCopies`. If the leader does not tell the number, it is that of a majority. */
-  waitForCopies(client: ClientPort, wanted: number, timeoutMs: number, done: (count: number) => void): void {
-    const { config, links } = this.#options;
-    const certain = certainCopies(links.home?.nodes.length ?? 0, links.home?.state?.witnessCount ?? 0);
-    const args = ["call", "wait", String(wanted), String(timeoutMs)];
-    const request = { link: links.homeLink, args, client, waitMs: config.get("leader-wait-timeout") };
-    const cancel = links.requests.askLeader(request, ({ kind, reply }) => {
-      this.#waits.delete(client);
-      done(kind === "done" ? integerIn(reply) : certain);
-    });
-    this.#waits.set(client, (answers) => {
-      this.#waits.delete(client);
-      cancel();
-      if (answers) done(certain);
-    });
-  }
-
-  /** Answers the client's WAIT now; false if it has none. */
-  endWait(client: object): boolean {
-    const end = this.#waits.get(client);
-    end?.(true);
-    return end !== undefined;
-  }
-
-  /** The client has gone. */
-  forget(client: object): void {
-    this.#waits.get(client)?.(false);
+  /** As in `ShardLeaders`. A build that does not know the question replies with an error. */
+  ask(
+    shardId: ShardId,
+    question: Omit<LeaderRequest, "link">,
+    done: (outcome: CallOutcome) => void,
+  ): () => void {
+    const { links } = this.#options;
+    return links.requests.askLeader({ ...question, link: () => links.linkTo(shardId) }, done);
   }
 }

@@ -1,10 +1,12 @@
 // INFO on a gateway, as that of one Redis: what concerns clients and commands is the gateway's own, and what concerns the data is the sum
 // over the leaders of all shards. While a leader does not answer, the figures of the data are left out.
 
+import { bytesOf } from "../base/byte-strings.ts";
 import { humanBytes } from "../base/numbers/human-bytes.ts";
 import type { LocalContext } from "../engine/context.ts";
 import { isErrorReply, textIn } from "../engine/slots/encoded-replies.ts";
 import { renderSections, type Section, selectSections } from "../server/metrics/info-section.ts";
+import type { ShardId } from "../shard-state/slot-table.ts";
 import type { CommandHost } from "./commands.ts";
 import { callServer } from "./server-calls.ts";
 
@@ -39,7 +41,7 @@ export function runInfo(host: CommandHost, context: LocalContext, args: readonly
   );
   if (asked.length === 0) return context.reply.verbatim("txt", textOfSections(sections));
   const later = context.client.answerLater();
-  const shardIds = [...new Set([links.home?.id ?? "", ...links.watches.keys()])];
+  const shardIds = shardIdsOf(links);
   const answers: (Sections | null)[] = [];
   let openCount = shardIds.length;
   for (const [at, shardId] of shardIds.entries()) {
@@ -57,6 +59,29 @@ export function runInfo(host: CommandHost, context: LocalContext, args: readonly
       later.answer((out) => out.verbatim("txt", textOfSections(sections)));
     });
   }
+}
+
+/** CONFIG RESETSTAT. It resets the leaders too, whose counters are in INFO. The reply is an error if one has not answered. */
+export function runResetStat(
+  { links, server }: CommandHost,
+  context: LocalContext,
+  args: readonly string[],
+): void {
+  const { client } = context;
+  const later = client.answerLater();
+  const shardIds = shardIdsOf(links);
+  const replies: string[] = [];
+  server.resetStatistics();
+  for (const shardId of shardIds)
+    callServer(links, context, { args, shardId }, (reply) => {
+      if (replies.push(reply) === shardIds.length)
+        later.answer(() => client.pass(bytesOf(replies.find(isErrorReply) ?? reply)));
+    });
+}
+
+/** The home comes first. */
+function shardIdsOf({ home, watches }: CommandHost["links"]): readonly ShardId[] {
+  return [...new Set([home?.id ?? "", ...watches.keys()])];
 }
 
 function ownSections(

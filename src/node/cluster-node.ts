@@ -4,16 +4,20 @@
 
 import { formatAddress } from "../config/parse-value.ts";
 import { isWitness } from "../config/witness-role.ts";
-import type { PeerHello } from "../engine/ports/client-port.ts";
+import type { ClientPort, PeerHello } from "../engine/ports/client-port.ts";
 import { type ClusterPort, type WitnessState } from "../engine/ports/cluster-port.ts";
 import type { Address } from "../config/option.ts";
 import type { HaltPort } from "../engine/ports/halt-port.ts";
 import type { Forwarder } from "../forwarding/forwarder.ts";
+import type { ShardId } from "../shard-state/slot-table.ts";
 import { awaitedNodes, currentCopies } from "./membership/copies.ts";
+import { askLeaderOf, countCopies } from "./ports/leaders.ts";
+import { CopyCounts } from "./requests/copy-counts.ts";
+import { type ShardLeaders } from "./requests/leader-questions.ts";
 import { witnessStateOf } from "./witness/witness-state.ts";
 import { witnessErrors } from "../resp/witness-errors.ts";
 import type { Connection, ConnectionHandlers } from "../peer/connection.ts";
-import { type Member, type NodeId, noNode, witnessCountOf } from "../raft/types.ts";
+import { type Member, type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import { addressFor, announcedIn, type ClientLink } from "../shard-state/client-address.ts";
 import { noPins, type Pins } from "../shard-state/pins.ts";
@@ -48,7 +52,11 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
   readonly snapshots: NodeSnapshots;
   readonly calls: NodeCalls;
   readonly diagnostics: NodeDiagnostics;
+  readonly leaders: ShardLeaders = {
+    ask: (shardId, question, done) => this.#askLeader(shardId, question, done),
+  };
   readonly #options: ClusterNodeOptions;
+  readonly #copies: CopyCounts;
 
   constructor(options: ClusterNodeOptions) {
     this.#options = options;
@@ -57,6 +65,18 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
     this.snapshots = new NodeSnapshots(this.life, options.clock);
     this.calls = new NodeCalls(this, this.life, options);
     this.diagnostics = new NodeDiagnostics(this.life, { ...options, clock: this.life.clock });
+    this.#copies = new CopyCounts({
+      ...options,
+      homeId: () => this.clusterId,
+      remoteShards: () => this.remoteShards,
+      certainAtHome: () => this.#present().copyWaits.certainCount,
+      count: (_client, shardId, copies, counted) => {
+        if (this.#member !== null)
+          return countCopies(this.#present(), this.#ifOther(shardId), copies, counted);
+        counted(0, true);
+        return () => undefined;
+      },
+    });
   }
 
   // ── Its life ────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -139,27 +159,29 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
   forget(requester: Requester): void {
     this.#member?.proxyOrigin.forget(requester);
     this.#member?.replica.forget(requester);
-    this.#member?.copyWaits.unblock(requester);
+    this.#copies.end(requester);
   }
 
   /** Ends the waiting of a requester's command; `done` is told whether it has waited. */
   unblock(requester: Requester, how: "timeout" | "error", done: (hasWaited: boolean) => void): void {
     const member = this.#member;
-    if (member === null || member.copyWaits.unblock(requester)) return done(member !== null);
+    if (member === null || this.#copies.end(requester)) return done(member !== null);
     member.unblock(requester, how, done);
   }
 
-  waitForCopies(who: object, wanted: number, timeoutMs: number, done: (count: number) => void): void {
-    // How many have a write of another shard only that could tell: it is the majority, at once.
-    const certain = this.remoteShards?.certainCopiesOf(who) ?? Infinity;
-    const member = this.#present();
-    const add = (countsSelf: boolean): void =>
-      member.copyWaits.add(who, { wanted: Math.min(wanted, certain), timeoutMs, countsSelf }, (count) =>
-        done(Math.min(count, certain)),
-      );
-    // With a witness, a majority may have no copy but the leader's.
-    const needsOwnCopy = wanted > 0 && member.disposition === "proxy" && witnessCountOf(member.members) > 0;
-    if (!needsOwnCopy || !member.catchUp.wait(add)) add(false);
+  waitForCopies(who: ClientPort, wanted: number, timeoutMs: number, done: (count: number) => void): void {
+    this.#copies.wait(who, { wanted, timeoutMs }, done);
+  }
+
+  readonly #askLeader: ShardLeaders["ask"] = (shardId, question, done) => {
+    const otherId = this.#ifOther(shardId);
+    if (this.#member === null || (otherId === null && this.disposition !== "proxy")) return null;
+    return askLeaderOf(this.#present(), otherId, question, done);
+  };
+
+  /** Null for this node's own shard. */
+  #ifOther(shardId: ShardId): ShardId | null {
+    return shardId === this.clusterId ? null : shardId;
   }
 
   get isWitness(): boolean {
@@ -278,6 +300,10 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
   /** The member at work, for those who check it from outside; null before this node is one and after. */
   get member(): ClusterMember | null {
     return this.life.member;
+  }
+
+  nowMs(): number {
+    return Math.max(this.#member?.replica.time.nowMs() ?? 0, this.life.clock.estimatedMs());
   }
 
   get currentTerm(): number {

@@ -3,7 +3,7 @@
 
 import { humanBytes } from "../base/numbers/human-bytes.ts";
 import type { Limits } from "../keyspace/limits.ts";
-import { isOutOfMemory, usedMemory } from "../keyspace/memory-limit.ts";
+import { hasEvictableKeys, isOutOfMemory, usedMemory } from "../keyspace/memory-limit.ts";
 import { Eviction, type EvictionOptions } from "./eviction.ts";
 import { LeaderOptions, limitOptions, seriesOptions, streamOptions } from "./leader-options.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
@@ -58,6 +58,14 @@ export class LeaderLimits {
     const refusal = admitWrite(request, commands, member.level) ?? this.#diskRefusalOf(request);
     if (refusal !== null || !(isMemoryFull || keyspace.isFull)) return refusal;
     return refusalWhenFull(request, commands, member.level, keyspace);
+  }
+
+  /** What may be added to the data before commands that need memory are refused; negative while they are. */
+  get headroomBytes(): number {
+    const { keyspace } = this.#options.member.replica.stateMachine;
+    const limits = this.#usable;
+    const isUnlimited = limits.memoryBytes === 0 || hasEvictableKeys(keyspace, limits);
+    return isUnlimited ? Number.MAX_SAFE_INTEGER : Math.floor(limits.memoryBytes - usedMemory(keyspace));
   }
 
   #diskRefusalOf(request: Request): string | null {

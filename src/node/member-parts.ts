@@ -7,6 +7,7 @@ import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
 import { noNode } from "../raft/types.ts";
 import { Archiver } from "./archiving/archiver.ts";
+import { LeaderAnswers } from "./requests/leader-questions.ts";
 import { Indexing } from "./search/indexing.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
@@ -60,7 +61,9 @@ export function newProxyOrigin(member: ClusterMember, options: ClusterMemberOpti
 /** Takes the commands that other nodes forward. */
 export function newProxyTarget(member: ClusterMember, options: ClusterMemberOptions): ProxyTarget {
   const { clock, commands, executedFor } = options;
+  const answers = new LeaderAnswers(member);
   return new ProxyTarget({
+    answers,
     commands,
     standing: () => proxyStandingOf(member),
     ...(executedFor === undefined ? {} : { executed: executedFor }),
@@ -86,7 +89,10 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     holds: (request) => member.sharding.holds(request),
     redirection: (call, isOfOtherShard) => member.sharding.redirectionOf(call, isOfOtherShard),
     isMisrouted: (request) => member.sharding.isMisrouted(request),
-    forget: (requester) => member.replica.forget(requester),
+    forget(requester) {
+      answers.forget(requester);
+      member.replica.forget(requester);
+    },
     unblock: (requester, how, done) => member.unblock(requester, how, done),
     submitRead: (request) => member.replica.submitRead(request),
     submitWrite: (request) => member.replica.submitWrite(request),

@@ -7,12 +7,14 @@ import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
 import { tokenCommands } from "../commands/transactions/watched-keys.ts";
 import type { Config } from "../config/config.ts";
 import type { RunnableCommand } from "../engine/command.ts";
+import { needsMemory } from "../engine/limits/memory-guard.ts";
 import { slotOfCall } from "../engine/slots/ownership.ts";
 import type { CommandTable } from "../engine/table.ts";
 import { obstacleTo, mustWait } from "../engine/requests/leader-admission.ts";
 import { pendingCount, pendingHere } from "../engine/requests/pending-work.ts";
 import { callerOf, Request } from "../engine/requests/request.ts";
 import { crossShardErrors } from "../resp/cross-shard-errors.ts";
+import { errors } from "../resp/errors.ts";
 import { searchErrors } from "../resp/search-errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
 import { withoutRedirection } from "../resp/standalone-errors.ts";
@@ -20,6 +22,7 @@ import type { ClientRouting } from "./client-routing.ts";
 import type { Client } from "./client/client.ts";
 import { ForwardedCall } from "./client/forwarded-call.ts";
 import { LeftBehind } from "./client/left-behind.ts";
+import { MemoryChecks } from "./client/memory-checks.ts";
 import { execArgs } from "./client/pipelined-transactions.ts";
 import { ShardQueues } from "./client/shard-queues.ts";
 import { HeldClients } from "./held-clients.ts";
@@ -38,6 +41,7 @@ export class DataRouter {
   readonly #routing: ClientRouting;
   readonly #held: HeldClients;
   readonly #leftBehind: LeftBehind;
+  readonly #memory: MemoryChecks;
   /** Clients that have asked for keys of other shards. */
   readonly #queues = new Map<Client, ShardQueues>();
 
@@ -49,6 +53,7 @@ export class DataRouter {
     this.#clock = clock;
     this.#routing = routing;
     this.#held = new HeldClients(clock, config);
+    this.#memory = new MemoryChecks({ clock, config, node });
     this.#leftBehind = new LeftBehind(clock, config.get("cluster-enabled"));
   }
 
@@ -79,6 +84,7 @@ export class DataRouter {
     const mayUseQueues = (!isOwn || this.#queues.size > 0) && node.remoteShards !== null;
     const isTaken = mayUseQueues ? this.#takeIntoQueues(client, requester, request) : null;
     if (isTaken !== null) return isTaken;
+    if (isWrite) client.hasWrittenHome = true;
     if (disposition === "serve") return this.#serve(client, requester, request, isOwn);
     const staleRead = client.readOnly ? this.#staleReadOf(client, request) : null;
     if (staleRead !== null) {
@@ -105,20 +111,31 @@ export class DataRouter {
     if (command.group === "search" && this.#node.crossShard !== null)
       return isIdle && this.refuse(client, request.args, searchErrors.inShardedTransaction);
     const local = this.#local;
-    if (local === null) return null;
+    if (local === null) return this.#refuseWithoutMemory(client, request);
     const disposition = this.#routing.dispositionFor(client);
     const isRefused =
       disposition === "refuse" || (disposition === "redirect" && !this.#isForAnyNode(client, request));
     if (isRefused && !takesOldData(client, command))
       return isIdle && this.#sendAway(client, request.args, local.refusal(request, client.link));
     const isElsewhere = this.#node.remoteShards !== null && this.#isForOtherShards(client, request);
-    if (disposition !== "serve" || isElsewhere) return null;
+    if (disposition !== "serve" || isElsewhere) return this.#refuseWithoutMemory(client, request);
     // EXEC waits for the end of a slot's handover, and then goes to the new owner.
     const foreign = this.#routing.spansShards(client) ? null : this.#shardRefusal(client, request);
     if (foreign === shardErrors.slotNotServed && local.awaitsOwners(request))
       return this.#held.hold(client, request.args, foreign);
     const refusal = foreign ?? (isWrite ? local.limitRefusal(request) : null);
     return refusal === null ? null : isIdle && this.refuse(client, request.args, refusal);
+  }
+
+  /** As `refuseInTransaction`, for a command that this process does not run by itself. */
+  #refuseWithoutMemory(client: Client, request: Request): boolean | null {
+    // As on the leader, the client's earlier writes may yet free memory.
+    if (!needsMemory(request) || pendingCount(client) > 0) return null;
+    const { clusterId, remoteShards } = this.#node;
+    const state = this.#memory.check(client, remoteShards?.routeFor(request)?.shardId ?? clusterId);
+    return state === "free"
+      ? null
+      : state === "full" && this.refuse(client, request.args, errors.outOfMemory);
   }
 
   /** Holds a local command until the cluster's state changes. */

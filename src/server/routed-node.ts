@@ -5,7 +5,7 @@ import type { Forwarder } from "../forwarding/forwarder.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
 
 /** A node or a gateway. */
-export type RoutedNode = Forwarder & Pick<ClusterNode, "crossShard">;
+export type RoutedNode = Forwarder & Pick<ClusterNode, "crossShard" | "leaders">;
 
 /** How a node serves, redirects or refuses a command itself. A gateway does none of that. */
 export type LocalNode = AdmittingLeader &

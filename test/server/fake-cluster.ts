@@ -122,6 +122,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
     return this.outcome?.error ?? null;
   }
 
+  nowMs(): number {
+    return Date.now();
+  }
+
   waitForCopies(_who: object, _wanted: number, _patienceMs: number, done: (count: number) => void): void {
     done(2);
   }

@@ -100,12 +100,9 @@ export function filteredClients(
 ): ClientPort[] | string {
   const filters = new Map<string, ClientFilter>();
   if (skipsCaller) filters.set("SKIPME", (client) => client !== context.client);
-  for (let at = 2; at < args.length;) {
-    const name = args[at++]!.toUpperCase();
-    if (at === args.length || !isFilterName(name)) return errors.syntax;
-    const plainName = name.replace(/^NOT-/, "");
-    const values = [args[at++]!];
-    if (plainName === "ID") while (parseInteger(args[at] ?? "") !== null) values.push(args[at++]!);
+  for (const written of writtenFilters(args)) {
+    if (written === null) return errors.syntax;
+    const { name, plainName, values } = written;
     const read = negatableReaders.get(plainName) ?? otherReaders.get(name);
     const filter = read === undefined ? readIds(values) : read({ name, value: values[0]!, context });
     if (typeof filter === "string") return filter;
@@ -113,6 +110,27 @@ export function filteredClients(
   }
   const all = [...filters.values()];
   return [...context.server.clients].filter((client) => all.every((filter) => filter(client)));
+}
+
+/** As `LocalCommand.selectedUsersOf`. */
+export function filteredUsers(args: readonly string[]): string[] {
+  return [...writtenFilters(args)].flatMap((written) =>
+    written?.plainName === "USER" ? written.values : [],
+  );
+}
+
+/** The filters from `args[2]` on. A syntax error ends them with null. */
+function* writtenFilters(
+  args: readonly string[],
+): Generator<{ name: string; plainName: string; values: readonly string[] } | null, void, undefined> {
+  for (let at = 2; at < args.length;) {
+    const name = args[at++]!.toUpperCase();
+    if (at === args.length || !isFilterName(name)) return yield null;
+    const plainName = name.replace(/^NOT-/, "");
+    const values = [args[at++]!];
+    if (plainName === "ID") while (parseInteger(args[at] ?? "") !== null) values.push(args[at++]!);
+    yield { name, plainName, values };
+  }
 }
 
 function readIds(values: readonly string[]): ClientFilter | string {
@@ -131,7 +149,8 @@ function readType({ value }: Given): ClientFilter | string {
 }
 
 function readUser({ value, context }: Given): ClientFilter | string {
-  return context.server.access.user(value) === undefined
+  // A gateway has had the name checked by a server.
+  return context.config.get("role") !== "gateway" && context.server.access.user(value) === undefined
     ? errorFor.noSuchUser(value)
     : (client) => client.user === value;
 }

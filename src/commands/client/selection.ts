@@ -5,7 +5,7 @@ import type { ClientPort } from "../../engine/ports/client-port.ts";
 import { errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { filteredClients, isFilterName } from "./filters.ts";
+import { filteredClients, filteredUsers, isFilterName } from "./filters.ts";
 
 /** The filters that Valkey 9 adds to both commands. */
 const valkeyFilters = [
@@ -39,6 +39,7 @@ const list = localCommand({
     [USER username]@8.1.0 [ADDR addr]@8.1.0 [LADDR laddr]@8.1.0 [SKIPME <YES | NO>]@8.1.0
     [MAXAGE maxage:int]@8.1.0 ${valkeyFilters.join(" ")}`,
   tips: ["nondeterministic_output"],
+  selectedUsersOf: filteredUsers,
   run: runList,
 });
 
@@ -81,6 +82,7 @@ const kill = localCommand({
   syntax: `filter=<old-format | new-format=<[ID client-id:int]@2.8.12 |
     [TYPE client-type=<NORMAL | MASTER | REPLICA | PUBSUB>]@2.8.12 | [USER username] | [ADDR addr] |
     [LADDR laddr]@6.2.0 | [SKIPME <YES | NO>] | [MAXAGE maxage:int]@7.4.0 | ${valkeyFilters.join(" | ")}>...>`,
+  selectedUsersOf: filteredUsers,
   run(context, args) {
     const oldForm = args.length === 3;
     const matching = filteredClients(context, oldForm ? args.toSpliced(2, 0, "ADDR") : args, !oldForm);

@@ -51,7 +51,7 @@ const migration = localCommand({
   syntax: `subcommand=<IMPORT <start-slot:int end-slot:int>... | CANCEL <ID task-id | ALL> |
     STATUS <ID task-id | ALL>>`,
   run(context, args) {
-    const { reply, cluster, server } = context;
+    const { reply, cluster } = context;
     const [, , word = "", which = "", id = ""] = args;
     const act = word.toLowerCase();
     if (act === "import")
@@ -61,7 +61,7 @@ const migration = localCommand({
       return reply.error(shardErrors.unknownArgument);
     if (args.length !== (isOne ? 5 : 4)) return reply.error(wrongArity);
     const shard = cluster.keyspace?.shard ?? null;
-    const all = shard === null ? [] : jobsOf(shard, server.wallMs());
+    const all = shard === null ? [] : jobsOf(shard, cluster.nowMs());
     const tasks = isOne ? all.filter((task) => task.id === id) : all;
     if (act === "cancel") return cancel(context, tasks);
     reply.array(tasks.length);
@@ -156,7 +156,7 @@ function sourceOf(shard: Shard, slots: readonly SlotRange[]): { readonly id: str
 function awaitTask(context: LocalContext, task: string, done: () => void, polls = pollsMax): void {
   const { cluster, server } = context;
   const shard = cluster.keyspace?.shard ?? null;
-  if (polls === 0 || shard === null || jobsOf(shard, server.wallMs()).some(({ id }) => id === task)) done();
+  if (polls === 0 || shard === null || jobsOf(shard, cluster.nowMs()).some(({ id }) => id === task)) done();
   else server.after(pollMs, () => awaitTask(context, task, done, polls - 1));
 }
 

@@ -162,9 +162,9 @@ const getSlotMigrations = localCommand({
   since: "9.0.0",
   complexity: "O(N) with N migrations",
   tips: ["nondeterministic_output"],
-  run({ reply, cluster, server }) {
+  run({ reply, cluster }) {
     const shard = cluster.keyspace?.shard ?? null;
-    const jobs = shard === null ? [] : jobsOf(shard, server.wallMs());
+    const jobs = shard === null ? [] : jobsOf(shard, cluster.nowMs());
     reply.array(jobs.length);
     for (const { id, source, target, slots, begunMs, changedMs, phase, migrationIds, doneCount } of jobs) {
       const texts: readonly (readonly [string, string | number])[] = [

@@ -202,14 +202,14 @@ function answerValueDigests(context: LocalContext, args: readonly string[]): voi
 
 /** In the form that clients take apart. There is no address; the number of the key in its database stands for it. */
 function describeObject(context: LocalContext, args: readonly string[]): void {
-  const { client, cluster, reply, server } = context;
+  const { client, cluster, reply } = context;
   const { keyspace } = cluster;
   if (keyspace === null) return reply.error(errors.noCluster);
   if (hasHiddenKey(context, [args[2]!])) return reply.error(standaloneErrors.otherShardKey);
   const entry = keyspace.db(client.dbIndex).peek(args[2] as string);
   if (entry === undefined) return reply.error(errors.noSuchKey);
   const payload = dumpOf(entry.value);
-  const idleMs = Math.max(0, server.wallMs() - entry.accessedMs);
+  const idleMs = Math.max(0, cluster.nowMs() - entry.accessedMs);
   const facts = [
     `Value at:0x${entry.sequence.toString(16)}`,
     `refcount:${referenceCount(entry)}`,

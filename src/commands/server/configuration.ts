@@ -63,7 +63,6 @@ const rewrite = localCommand({
 const resetStat = localCommand({
   ...facts,
   name: "config|resetstat",
-  onGateway: "local",
   summary: "Sets this node's counters in INFO back to zero.",
   since: "2.0.0",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],

@@ -23,14 +23,14 @@ export function shardsFor({ client, cluster }: LocalContext): ShardsPort | null 
 /** Adds up the databases of the shards that answer soon. If this node's leader does not, the node's own state counts. */
 export function askDatabases(
   shards: ShardsPort,
-  { cluster, server }: LocalContext,
+  { cluster }: LocalContext,
   done: (databases: readonly DatabaseFigures[]) => void,
 ): void {
   shards.askAll([figuresCommand.name, "keyspace"], infoTimeoutMs, (replies) => {
     const sums = new Map<number, DatabaseFigures>();
     for (const [at, reply] of replies.entries()) {
       const own = at === 0 ? cluster.keyspace : null;
-      const texts = isArray(reply) ? textsIn(reply) : own === null ? [] : databaseTexts(own, server.wallMs());
+      const texts = isArray(reply) ? textsIn(reply) : own === null ? [] : databaseTexts(own, cluster.nowMs());
       for (const text of texts) {
         const [index = 0, keys = 0, expires = 0, averageTtlMs = 0] = text.split(" ").map(Number);
         sums.set(index, added({ index, keys, expires, averageTtlMs }, sums.get(index)));

@@ -39,7 +39,7 @@ function countsAllShards(sections: readonly string[]): boolean {
 const time = localCommand({
   name: "time",
   onGateway: "local",
-  summary: "Returns the time in Unix seconds and microseconds.",
+  summary: "Returns the cluster's time in Unix seconds and microseconds.",
   since: "2.6.0",
   group: "server",
   flags: ["loading", "stale", "fast"],
@@ -49,8 +49,8 @@ const time = localCommand({
     reply.bulk(String(Math.floor(nowMs / 1000)));
     reply.bulk(String((nowMs % 1000) * 1000));
   },
-  run({ reply, server }) {
-    const micros = server.wallMicros();
+  run({ cluster, reply }) {
+    const micros = Math.floor(cluster.nowMs() * 1000);
     reply.array(2);
     reply.bulk(String(Math.floor(micros / 1_000_000)));
     reply.bulk(String(micros % 1_000_000));

@@ -76,6 +76,8 @@ export type FollowerMode = OptionValue<"follower-mode">;
 /** A client's connection as a command may see and change it. */
 export interface ClientPort {
   readonly id: number;
+  /** It has sent a write directly to the shard of its node, or to the home of its gateway. */
+  readonly hasWrittenHome: boolean;
   readonly type: ClientType;
   /** Where the client's replies go now; drops them while `replyMode` says so. */
   readonly reply: Reply;

@@ -30,6 +30,7 @@ export type CommonClusterPort = Pick<
   | "isWitness"
   | "keyspace"
   | "leading"
+  | "nowMs"
   | "pushUsers"
   | "slots"
   | "stateError"
@@ -62,6 +63,8 @@ export interface ClusterPort {
   readonly hasCaughtUp: boolean;
   /** Empty while this node is healthy. */
   readonly problems: readonly Problem[];
+  /** The time by which keys expire, in milliseconds since 1970. It may differ from this machine's, and goes on without a leader. */
+  nowMs(): number;
   /** `NOCLUSTER …` or `LOADING …` while this node can take no part in the cluster's work, else null. */
   stateError(): string | null;
   /** `CLUSTERDOWN …` or `MOVED 0 host:port` unless this node leads, else null. It is the address for nodes; with `isEncrypted` the port for TLS. */
@@ -71,7 +74,7 @@ export interface ClusterPort {
   /** Null before INIT and JOIN. */
   readonly halts: HaltPort | null;
   /**
-   * Calls `done` with the number of other nodes that have all committed entries on disk, as soon as there are `wanted`, and after `timeoutMs`
+   * Calls `done` with the number of other nodes that have the client's writes on disk, as soon as there are `wanted`, and after `timeoutMs`
    * (0: never) at the latest. A client has one such wait at a time.
    */
   waitForCopies(who: ClientPort, wanted: number, timeoutMs: number, done: (count: number) => void): void;

@@ -35,6 +35,8 @@ export class ClusterClock implements Clock {
   /** While no other voter has reported, the time does not pass the log's. */
   #limitMs = Infinity;
 
+  /** What `wallMs` has subtracted when the readings last came from a majority. */
+  #lastSkewMs = 0;
   /** Of the nodes that are to join the cluster that this node has bootstrapped. They count until it has a second voter. */
   #expected: ClockReadings | null = null;
 
@@ -49,6 +51,11 @@ export class ClusterClock implements Clock {
     this.#isSkewed = Math.abs(ownMs - agreedMs) > clockToleranceMs;
     if (this.#isSkewed && !wasSkewed) this.skewNoticed();
     return Math.min(this.#isSkewed ? agreedMs : ownMs, this.#limitMs);
+  }
+
+  /** As `wallMs`, but it goes on while no other voter reports. It must not stamp entries. */
+  estimatedMs(): number {
+    return this.#limitMs === Infinity ? this.wallMs() : this.machine.wallMs() - this.#lastSkewMs;
   }
 
   /** By how much the machine's clock is ahead of the majority's; negative if it is behind. */
@@ -86,6 +93,8 @@ export class ClusterClock implements Clock {
     const plausible = latestFirst.filter((each) => each + this.monotonicMs() >= lastStampMs - wrongTimeMs);
     const counted = (latestFirst.length - plausible.length) * 2 <= voterCount ? plausible : latestFirst;
     this.#highMs = counted[majority - 1 - Number(isVoter)] ?? counted.at(-1) ?? Infinity;
+    const { skewMs } = this;
+    if (this.#lowMs > -Infinity) this.#lastSkewMs = Math.abs(skewMs) > clockToleranceMs ? skewMs : 0;
   }
 
   monotonicMs(): number {

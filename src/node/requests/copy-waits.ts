@@ -40,6 +40,13 @@ export class CopyWaits {
     return this.#waits.length;
   }
 
+  /** As `certainCopies`. */
+  get certainCount(): number {
+    const { members } = this.#raft.membership;
+    const dataCount = members.filter(({ isWitness, voting }) => voting && !isWitness).length;
+    return certainCopies(dataCount, witnessCountOf(members));
+  }
+
   /**
    * Tells `done` on how many other nodes everything is that is committed now, as soon as there are `wanted`, and after
    * `timeoutMs` (0: never) at the latest. A node that does not lead would never know of more: it answers at once.
@@ -81,9 +88,8 @@ export class CopyWaits {
 
   /** Tells on how many other nodes an entry is at least, as things stand now. */
   #copyCounter(): (wait: CopyWait) => number {
-    const { commitIndex, membership, role, stableIndex } = this.#raft;
-    const dataCount = membership.members.filter(({ isWitness, voting }) => voting && !isWitness).length;
-    const certain = certainCopies(dataCount, witnessCountOf(membership.members));
+    const { commitIndex, role, stableIndex } = this.#raft;
+    const certain = this.certainCount;
     const peers = role === "leader" ? this.#raft.peers() : [];
     return ({ countsSelf, index }) => {
       let known = Number(countsSelf && role !== "leader" && stableIndex >= index);

@@ -70,6 +70,7 @@ export class Client implements ClientPort, Requester {
   noEvict = false;
   noTouch = false;
   mayWait = true;
+  hasWrittenHome = false;
   readOnly = false;
   /** It has sent commands that only cluster clients send, so it understands MOVED. */
   followsRedirects = false;

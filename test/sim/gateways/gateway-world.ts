@@ -31,6 +31,8 @@ export interface GatewayOptions {
   readonly seeds?: readonly VirtualMachine[];
   readonly settings?: Settings;
   readonly featureLevel?: number;
+  /** How far its machine's wall clock is off. */
+  readonly wallOffsetMs?: number;
 }
 
 const usualGatewaySettings: Settings = {
@@ -89,6 +91,7 @@ export class GatewayWorld {
       name: `g${this.gateways.length + 1}`,
       settings: { ...usualGatewaySettings, join, ...settings },
       featureLevel: options.featureLevel ?? featureLevel,
+      wallOffsetMs: options.wallOffsetMs ?? 0,
     });
     this.gateways.push(gateway);
     this.whole.runUntil(`${gateway.name} is ready`, () => gateway.isReady);

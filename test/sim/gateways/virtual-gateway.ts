@@ -9,13 +9,14 @@ import { applyStandalone } from "../../../src/config/standalone.ts";
 import { ServingGateway } from "../../../src/serving-gateway.ts";
 import type { Station } from "../world/virtual-network.ts";
 import { adopt, loadSettings, type Settings, virtualHost } from "../world/virtual-process.ts";
-import { VirtualClock } from "../world/virtual-time.ts";
+import { MachineClocks, VirtualClock } from "../world/virtual-time.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 
 export interface VirtualGatewayOptions {
   readonly name: string;
   readonly settings: Settings;
   readonly featureLevel: number;
+  readonly wallOffsetMs: number;
 }
 
 export class VirtualGateway implements Station {
@@ -28,7 +29,7 @@ export class VirtualGateway implements Station {
   #delayed: (() => void)[] | null = null;
 
   /** Starts the process. */
-  constructor(world: VirtualWorld, { name, settings, featureLevel }: VirtualGatewayOptions) {
+  constructor(world: VirtualWorld, { name, settings, featureLevel, wallOffsetMs }: VirtualGatewayOptions) {
     const { network, time } = world;
     this.name = name;
     this.#world = world;
@@ -40,7 +41,7 @@ export class VirtualGateway implements Station {
       ...virtualHost,
       config,
       configFile: null,
-      clock: new VirtualClock(time, this),
+      clock: new VirtualClock(time, this, Object.assign(new MachineClocks(time), { wallOffsetMs })),
       logger: world.loggerOf(name),
       random: new SeededRandom(world.random.uint32()),
       network: network.of(this),

@@ -60,6 +60,10 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   readonly outcomesOf: (from: NodeId, writes: readonly SentWrite[]) => readonly string[];
   /** A request that came through node `from` has been executed. */
   readonly executed?: (from: NodeId, request: Request) => void;
+  /** Takes the link calls that are questions for the leader. */
+  readonly answers?: {
+    take(asker: object, item: ProxyRequest, respond: (response: ProxyResponse) => void): boolean;
+  };
   /** As `Raft.announceCommit`. */
   readonly announceCommit: () => void;
   /** The requester is gone: it waits for nothing any more. */
@@ -249,6 +253,7 @@ class ProxiedClient implements Requester, Recipient {
     // It must not queue behind the blocked command that it is to end.
     if (equalsString(name, unblockCommand.name)) return this.#unblock(item);
     if (this.#isOfOtherShard && equalsString(name, outcomesWord)) return this.#reportOutcomes(item);
+    if (item.clientId === 0 && this.#takesQuestion(item)) return;
     if (this.#waiting.length === 0 && this.#submit(item)) return;
     this.#waiting.push({ ...item, args: stringsOf(item.args) });
     if (this.#waiting.length === 1) this.#waitingSinceMs = this.#options.monotonicMs();
@@ -295,6 +300,10 @@ class ProxiedClient implements Requester, Recipient {
     if (isOpen && reply !== null && this.#session.gateway !== undefined)
       this.#session.sender.breakLink("the outcome of a write is not known here");
     this.#options.keep(origin, isOpen ? null : reply);
+  }
+
+  #takesQuestion(item: ProxyRequest): boolean {
+    return this.#options.answers?.take(this, item, (response) => this.#respond(response)) === true;
   }
 
   #reportOutcomes({ requestId, args: given }: ProxyRequest): void {

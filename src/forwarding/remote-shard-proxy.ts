@@ -266,29 +266,25 @@ export class RemoteShardProxy {
       : { command: found.command, args: withBody, dbIndex };
   }
 
-  /** `client` writes to another shard. */
+  /** `client` writes to that shard. */
   writesTo(client: object, shardId: ShardId): void {
     const known = this.#writtenTo.get(client);
     if (known === undefined) this.#writtenTo.set(client, new Set([shardId]));
     else known.add(shardId);
   }
 
-  /**
-   * How many replicas besides the leader certainly have each write that the client made on other shards: the rest of a majority. Infinity
-   * when there is no such write.
-   */
-  certainCopiesOf(client: object): number {
-    const { remoteShards } = this.#options.shard() ?? { remoteShards: null };
-    let copies = Infinity;
-    for (const id of this.#writtenTo.get(client) ?? [])
-      copies = Math.min(
-        copies,
-        certainCopies(
-          remoteShards?.get(id)?.nodes.length ?? 0,
-          witnessesOfShard(this.#options.settings(), id),
-        ),
-      );
-    return copies;
+  /** Those of `writesTo` that still exist. */
+  shardsWrittenBy(client: object): ShardId[] {
+    const shard = this.#options.shard();
+    return [...(this.#writtenTo.get(client) ?? [])].filter(
+      (id) => id === shard?.id || shard?.remoteShards.has(id) === true,
+    );
+  }
+
+  /** How many replicas besides the leader certainly have each write of another shard: the rest of a majority. */
+  certainCopiesIn(shardId: ShardId): number {
+    const nodeCount = this.#options.shard()?.remoteShards.get(shardId)?.nodes.length ?? 0;
+    return certainCopies(nodeCount, witnessesOfShard(this.#options.settings(), shardId));
   }
 
   /** The requester has disconnected. */

@@ -25,6 +25,7 @@ export function clusterPortOf(current: () => Gateway): CommonClusterPort {
     afterEviction: () => false,
     afterRelay: (shardId, index, done) => current().afterRelay(shardId, index, done),
     catchUp: (done) => current().catchUp(done),
+    nowMs: () => current().nowMs(),
     pushUsers: (names, done) => current().pushUsers(names, done),
     waitForCopies: (...args) => current().waitForCopies(...args),
   };

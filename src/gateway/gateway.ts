@@ -17,6 +17,7 @@ import { RemoteShardProxy, type ShardRoute } from "../forwarding/remote-shard-pr
 import { isForOwnSlot } from "../node/coordination/slot-admission.ts";
 import type { Disposition, Request, Requester } from "../engine/requests/request.ts";
 import { UnheardAnswers } from "../forwarding/unheard-answers.ts";
+import type { ShardLeaders } from "../node/requests/leader-questions.ts";
 import type { Network } from "../peer/connection.ts";
 import type { Hello } from "../peer/hello.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
@@ -97,7 +98,7 @@ export class Gateway implements Forwarder {
       usersInUse: () =>
         [...options.server().clients].flatMap(({ access }) => (access.isLoggedIn ? access.user : [])),
     });
-    this.#home = new HomeCalls({ ...options, links: this.links });
+    this.#home = new HomeCalls({ ...options, links: this.links, remoteShards: () => this.remoteShards });
     this.#unheard = new UnheardAnswers({
       mayRequeue: () => true,
       submit: (request) => this.proxy.submit(request, this.proxy.routeFor(request) ?? this.#homeRoute),
@@ -253,11 +254,11 @@ export class Gateway implements Forwarder {
 
   forget(requester: Requester): void {
     this.proxy.forget(requester);
-    this.#home.forget(requester);
+    this.#home.copies.end(requester);
   }
 
   unblock(requester: Requester, how: "timeout" | "error", done: (hasWaited: boolean) => void): void {
-    if (this.#home.endWait(requester)) done(true);
+    if (this.#home.copies.end(requester)) done(true);
     else this.proxy.unblock(requester, how, done);
   }
 
@@ -277,6 +278,10 @@ export class Gateway implements Forwarder {
     return this.keyspace.shard === null ? null : this.coordinator;
   }
 
+  get leaders(): ShardLeaders {
+    return this.#home;
+  }
+
   waitRefusal(): string {
     const { home, isAgreed, joinProblem } = this.links;
     return joinProblem === "" || (isAgreed && home?.isLinked === true)
@@ -288,6 +293,10 @@ export class Gateway implements Forwarder {
 
   get clusterId(): string {
     return this.links.home?.id ?? "";
+  }
+
+  nowMs(): number {
+    return this.#options.clock.wallMs();
   }
 
   catchUp(done: (hasCaughtUp: boolean) => void): boolean {
@@ -305,9 +314,6 @@ export class Gateway implements Forwarder {
   }
 
   waitForCopies(who: ClientPort, wanted: number, timeoutMs: number, done: (count: number) => void): void {
-    const certain = this.proxy.certainCopiesOf(who);
-    this.#home.waitForCopies(who, Math.min(wanted, certain), timeoutMs, (count) =>
-      done(Math.min(count, certain)),
-    );
+    this.#home.copies.wait(who, { wanted, timeoutMs }, done);
   }
 }

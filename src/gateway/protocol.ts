@@ -7,6 +7,8 @@
 //   logout user                     no reply; the gateway has dropped that user's ticket
 //   sync                            1 once the gateway has all views, messages and changes of keys from before
 //   history term index crc          1 if the node has committed that entry; 0 from a confirmed leader that has not
+//   time                            the time by which keys expire, in milliseconds since 1970
+//   raft.headroom                   as between nodes (node/requests/leader-questions.ts)
 //   follow index kinds              any number of `messages index { sharded channel message }`, with all that the gateway subscribes to
 //                                   up to that entry; or `gap` if the node lacks some. The index -1 asks for new messages only
 //   unfollow                        no reply

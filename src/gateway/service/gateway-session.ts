@@ -10,7 +10,7 @@ import { formatAddress } from "../../config/parse-value.ts";
 import type { DeniedAttempt } from "../../engine/permissions/denial-log.ts";
 import { passwordHash } from "../../engine/permissions/password.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
-import { errorReply } from "../../engine/slots/encoded-replies.ts";
+import { errorReply, integerReply } from "../../engine/slots/encoded-replies.ts";
 import type { CommandTable, FoundCommand } from "../../engine/table.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { gatewayIdMin, subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
@@ -18,6 +18,7 @@ import type { ClusterMember } from "../../node/cluster-member.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import type { TargetSession } from "../../forwarding/proxy-target.ts";
 import { outcomesWord } from "../../forwarding/kept-replies.ts";
+import { headroomWord } from "../../node/requests/leader-questions.ts";
 import type { Connection } from "../../peer/connection.ts";
 import { pushesId } from "../../peer/flow/part-sender.ts";
 import type { Hello } from "../../peer/hello.ts";
@@ -271,6 +272,10 @@ export class GatewaySession implements TargetSession {
         return hasHistory(member, words)
           ? answer(yes)
           : this.#whenCurrent(request, () => (hasHistory(member, words) ? yes : no));
+      case "time":
+        return answer([String(Math.floor(node.nowMs()))]);
+      case headroomWord:
+        return this.#tellHeadroom(request.requestId);
       case "follow": {
         const index = parseSafeInteger(first) ?? -1;
         const kinds = second === "all" ? "all" : "local";
@@ -305,6 +310,13 @@ export class GatewaySession implements TargetSession {
       default:
         return this.#fail(request.requestId, errors.syntax);
     }
+  }
+
+  #tellHeadroom(requestId: number): void {
+    const { disposition, limits } = this.#environment.member;
+    if (disposition !== "serve") this.sender.response({ kind: "notExecuted", requestId });
+    else
+      this.sender.response({ kind: "reply", requestId, bytes: bytesOf(integerReply(limits.headroomBytes)) });
   }
 
   #flushSoon(): void {

@@ -123,8 +123,7 @@ export class OrderedSender {
     const places = this.unsent.splice(0, calls.length);
     const isWrite = places.some(({ request }) => request.isWrite);
     const shardIds = [...new Set(calls.flatMap((call) => call.shardIds))];
-    for (const shardId of isWrite ? shardIds : [])
-      if (shardId !== node.clusterId) node.remoteShards?.writesTo(client, shardId);
+    for (const shardId of isWrite ? shardIds : []) node.remoteShards?.writesTo(client, shardId);
     this.#isInTransaction = true;
     coordinator.pipelines.submit({
       user: client.user,

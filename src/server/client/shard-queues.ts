@@ -40,6 +40,7 @@ import { ForwardedCall } from "./forwarded-call.ts";
 import { OrderedSender } from "./ordered-sender.ts";
 import { type Asker, Place } from "./shard-place.ts";
 import { ShardQueue } from "./shard-queue.ts";
+import { shardsWrittenBy } from "./written-shards.ts";
 
 export interface ShardQueuesOptions {
   readonly node: Forwarder & Pick<ClusterNode, "crossShard">;
@@ -460,14 +461,14 @@ export class ShardQueues {
     // The answer may be there before this returns.
     this.#placeOf.set(sent, place);
     if (coordinator !== null) {
-      for (const shardId of isWrite ? (node.keyspace?.shard?.remoteShards.keys() ?? []) : [])
+      for (const shardId of isWrite ? shardsWrittenBy(node, this.client.context.commands, sent) : [])
         remoteShards?.writesTo(this.client, shardId);
       coordinator.submit(sent);
       return true;
     }
-    if (route !== null && isWrite && !queue.hasWritten) {
+    if (isWrite && !queue.hasWritten) {
       queue.hasWritten = true;
-      remoteShards?.writesTo(this.client, route.shardId);
+      remoteShards?.writesTo(this.client, route?.shardId ?? node.clusterId);
     }
     if (route === null ? this.#sendHere(sent) : remoteShards?.submit(sent, route) === true) return true;
     this.#placeOf.delete(sent);

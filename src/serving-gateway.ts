@@ -151,6 +151,7 @@ export class ServingGateway {
     for (const client of [...server.clients]) server.killClient(client);
     old.stop();
     this.#hasUsers = false;
+    this.#clock.reset();
     [this.gateway, this.#router, this.#dispatch] = this.#newGateway(this.#router.pause);
     this.gateway.isClosing = old.isClosing;
     this.gateway.start();

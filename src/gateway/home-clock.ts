@@ -50,6 +50,12 @@ export class HomeClock implements Clock {
     if (link !== 0 && !requests.ask(link, ["time"], answered)) answered(null);
   }
 
+  /** The gateway starts over with new links, and perhaps with another cluster. */
+  reset(): void {
+    this.isSet = false;
+    this.#asked = { link: 0, atMs: 0, isOpen: false };
+  }
+
   /** A slow answer gives looser bounds than an earlier quick one, so both count unless they contradict each other. */
   #read(leaderMs: number, askedMs: number): void {
     const [lowMs, highMs] = [leaderMs - this.monotonicMs(), leaderMs + 1 - askedMs];

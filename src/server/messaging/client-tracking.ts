@@ -76,7 +76,7 @@ export class ClientTracking implements TrackingPort, Author {
     const { args, command } = request;
     const reads = readsOf(request);
     const known = reads ?? { current: [...keysTouched(this.#commands, command, args)], rewritten: [] };
-    const stale = this.#keep(known, isFromHere ? null : beganAt);
+    const stale = this.#keep(known, isFromHere && reads !== null ? null : beganAt);
     // This node sees every change in its own shard, and a broadcast client is told of those whatever it has read.
     if (!this.isBroadcast || !isFromHere) {
       this.#tracking.tell(this.#client, stale);
@@ -86,7 +86,7 @@ export class ClientTracking implements TrackingPort, Author {
     this.#tracking.send();
   }
 
-  /** Remembers the keys, and returns those that the client must not keep. `beganAt` is null for an answer from this node. */
+  /** Remembers the keys, and returns those that the client must not keep. `beganAt` is null if no change can have followed the reads. */
   #keep({ current, rewritten }: ReportedReads, beganAt: number | null): string[] {
     const tracking = this.#tracking;
     const stale = new Set(this.noLoop || this.isBroadcast ? [] : rewritten);

@@ -61,7 +61,10 @@ for (const role of sized({ quick: ["other shard"], long: ["leader", "follower", 
 for (const role of ["leader", "follower"])
   test(`at the ${role}, the invalidation comes before the reply to a command that is pipelined behind MSET`, () => {
     const { world, names } = cluster();
-    const talk = new Talk(world, names[role], "HELLO 3", cached, "CLIENT TRACKING on", "STRLEN {b}cached");
+    const talk = new Talk(world, names[role], "HELLO 3", cached, "CLIENT TRACKING on");
+    // The change by `cached` may reach this node after its reply.
+    world.run(100);
+    expect([talk.ask("STRLEN {b}cached").length, talk.takePushes()]).toEqual([1, []]);
     talk.showsPushes = true;
     const replies = talk.ask(...writes.MSET, "EXISTS {b}cached");
     expect(replies.slice(0, -1).sort()).toEqual(["OK", "[invalidate, [{b}cached]]"]);

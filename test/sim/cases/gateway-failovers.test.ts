@@ -147,8 +147,7 @@ for (const tracking of ["ON", "ON BCAST"])
     const { world, whole, shard, gateway, leader } = oneShard();
     world.talk(gateway, "SET k old");
     const cache = world.talk(gateway, "HELLO 3", `CLIENT TRACKING ${tracking}`);
-    const isInvalidated = () =>
-      cache.takePushes().some((push) => /^\[invalidate, (\[k]|\(nil\))]$/.test(push));
+    const isInvalidated = () => cache.takePushes().some((push) => push === "[invalidate, [k]]");
     expect([cache.ask("GET k"), cache.takePushes()]).toEqual([["old"], []]);
     const heal = world.cut(gateway, shard.machines);
     world.talk(leader, "SET k new");

@@ -52,7 +52,7 @@ test("a client empties its cache when the keys that were read are unknown", () =
   expect(told(world, "n2", many)).toEqual([all, ""]);
   new Talk(world, "n1").send("BLPOP q 0");
   world.run(50);
-  expect(told(world, "n1", "MULTI", "RPUSH q a", "LLEN q", "EXEC")).toEqual([all, ""]);
+  expect(told(world, "n1", "MULTI", "RPUSH q a", "LLEN q", "EXEC")).toEqual(["[invalidate, [q]]", ""]);
 });
 
 test("SLOWLOG has the calls of a transaction and of its scripts in the order in which they ended", () => {

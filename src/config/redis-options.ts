@@ -353,7 +353,7 @@ export const redisOptions = [
       name: "tracking-table-max-keys",
       ...ranges.longCount,
       default: "1000000",
-      help: "Maximum number of keys that this node tracks for CLIENT TRACKING. Above it, the oldest key is invalidated in the clients' caches. 0: no limit.",
+      help: "Maximum number of keys that this node tracks for CLIENT TRACKING, and as many again for clients with BCAST. Above it, the oldest key is invalidated in the clients' caches. 0: no limit.",
     },
   ]),
 ];

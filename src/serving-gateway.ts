@@ -19,6 +19,7 @@ import type { TransportOptions } from "./peer/transport-options.ts";
 import type { Pause } from "./server/client/pause.ts";
 import { HeldClients } from "./server/held-clients.ts";
 import { LastReplies } from "./server/last-replies.ts";
+import { addInnerCounts } from "./server/metrics/gateway-calls.ts";
 import { Router } from "./server/router.ts";
 import { Server } from "./server/server.ts";
 import { Shutdown } from "./server/shutdown.ts";
@@ -105,6 +106,7 @@ export class ServingGateway {
           clients,
           links: () => this.gateway.links,
           advanced: (link, index) => this.gateway.proxy.advance(link, index),
+          counted: (texts) => addInnerCounts(this.server.statistics, commands, texts),
         })),
       isVerified: (login) => this.gateway.logins.isVerified(login),
       forget: (client) => {

@@ -24,6 +24,14 @@ export interface ReportedReads {
   readonly rewritten: readonly string[];
 }
 
+/** A command that has run within the call. */
+export interface ReportedInnerCall {
+  readonly args: readonly string[];
+  readonly dbIndex: number;
+  /** Of a script, and not of a transaction. */
+  readonly isOfScript: boolean;
+}
+
 /** A call that a report can be attached to. */
 export interface ReportedCall {
   /** Null or missing while there is nothing to report, and nobody wants to know the reads. */
@@ -35,6 +43,7 @@ const keyBytesMax = 4 * 1024 * 1024;
 const keyOverheadBytes = 32;
 const denialsMax = 128;
 const objectBytesMax = 512;
+const noCalls: readonly ReportedInnerCall[] = [];
 
 interface ReadVersion {
   readonly dbIndex: number;
@@ -47,6 +56,8 @@ export class CallReport {
   /** Null until the call has ended, and if it has read more keys than a report holds. */
   reads: ReportedReads | null = null;
   readonly denials: ReportedDenial[] = [];
+  /** Only for a gateway that has clients in MONITOR mode. */
+  innerCalls: readonly ReportedInnerCall[] = noCalls;
   /** For each shard that has to relay messages of the call, the index of their entry. */
   readonly published = new Map<string, number>();
   readonly #versions = new Map<string, ReadVersion>();

@@ -35,11 +35,13 @@ export function ownInfo(
 export function runInfo(host: CommandHost, context: LocalContext, args: readonly string[]): void {
   const { links } = host;
   const names = args.slice(1);
-  const sections = ownSections(host, names);
-  const asked = [...sections.keys()].filter(
+  const first = ownSections(host, names);
+  const asked = [...first.keys()].filter(
     (title) => dataSections.includes(title) || title === "Stats" || title === "Modules",
   );
-  if (asked.length === 0) return context.reply.verbatim("txt", textOfSections(sections));
+  // Before its reply, a leader sends the counts of the commands within scripts and transactions.
+  const hasCounts = first.has("Commandstats");
+  if (asked.length === 0 && !hasCounts) return context.reply.verbatim("txt", textOfSections(first));
   const later = context.client.answerLater();
   const shardIds = shardIdsOf(links);
   const answers: (Sections | null)[] = [];
@@ -55,6 +57,7 @@ export function runInfo(host: CommandHost, context: LocalContext, args: readonly
     callServer(links, context, call, (reply) => {
       answers[at] = isErrorReply(reply) ? null : sectionsIn(textIn(reply));
       if (--openCount > 0) return;
+      const sections = hasCounts ? ownSections(host, names) : first;
       if (answers.every((answer) => answer !== null)) addData(sections, answers);
       later.answer((out) => out.verbatim("txt", textOfSections(sections)));
     });
@@ -71,11 +74,13 @@ export function runResetStat(
   const later = client.answerLater();
   const shardIds = shardIdsOf(links);
   const replies: string[] = [];
-  server.resetStatistics();
   for (const shardId of shardIds)
     callServer(links, context, { args, shardId }, (reply) => {
-      if (replies.push(reply) === shardIds.length)
-        later.answer(() => client.pass(bytesOf(replies.find(isErrorReply) ?? reply)));
+      if (replies.push(reply) < shardIds.length) return;
+      // The counts of earlier inner commands have come with the replies. As in Redis, this command is the first that counts.
+      server.resetStatistics();
+      server.statistics.commands.of(context.commands.find("config|resetstat")!).calls++;
+      later.answer(() => client.pass(bytesOf(replies.find(isErrorReply) ?? reply)));
     });
 }
 

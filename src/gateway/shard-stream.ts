@@ -18,11 +18,13 @@ export interface ShardStreamOptions {
   readonly clock: Clock;
   readonly config: Config;
   readonly requests: LinkCalls;
-  readonly messaging: Pick<Messaging, "send" | "subscriptions" | "tracking">;
+  readonly messaging: Pick<Messaging, "monitors" | "send" | "subscriptions" | "tracking">;
   /** Disconnects the clients with a subscription that `isAffected` names. */
   readonly disconnect: (isAffected: (kind: SubscriptionKind, name: string) => boolean) => void;
   /** The node behind `link` has applied the entry at `index`. */
   readonly advanced: (link: number, index: LogIndex) => void;
+  /** The leader has run inner commands for this gateway (`GatewayCalls.takeTexts`). */
+  readonly counted: (texts: readonly string[]) => void;
   /** `hearsKeys` has become true. */
   readonly began: () => void;
 }
@@ -44,6 +46,7 @@ export class ShardStream {
   #index: LogIndex | null = null;
   #messages: Listening | null = null;
   #keys: Listening | null = null;
+  #counts: (Listening & { readonly isMonitored: boolean }) | null = null;
   /** The links whose nodes lack the next messages. */
   readonly #lacking = new Set<number>();
   /** Since when all members that can be reached have lacked the next messages. */
@@ -63,12 +66,14 @@ export class ShardStream {
   stop(): void {
     this.#stopMessages();
     this.#stopKeys();
+    this.#counts?.cancel();
     if (this.kinds === "all") this.#options.disconnect(() => true);
   }
 
   /** To be called periodically, with `isTick`, and whenever the links or the tracking clients have changed. */
   update(isTick: boolean): void {
     const { link, openLinks, term } = this.watch;
+    if (link !== 0) this.#count(link);
     if (isTick && this.#hasAdvanced) this.#lacking.clear();
     this.#hasAdvanced &&= !isTick;
     const source = link === 0 ? 0 : ([link, ...openLinks].find((each) => !this.#lacking.has(each)) ?? 0);
@@ -169,6 +174,17 @@ export class ShardStream {
     this.#messages.cancel();
     this.#options.requests.tell(this.#messages.link, ["unfollow"]);
     this.#messages = null;
+  }
+
+  #count(link: number): void {
+    const { counted, messaging, requests } = this.#options;
+    const isMonitored = messaging.monitors.isWatched;
+    if (this.#counts?.link === link && this.#counts.isMonitored === isMonitored) return;
+    this.#counts?.cancel();
+    const cancel = requests.listen(link, ["count", isMonitored ? "1" : "0"], (texts) =>
+      texts === null ? (this.#counts = null) : counted(texts),
+    );
+    this.#counts = { link, cancel, isMonitored };
   }
 
   #track(link: number): void {

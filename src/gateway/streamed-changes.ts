@@ -14,7 +14,10 @@ import type { FollowedKinds } from "./protocol.ts";
 import { ShardStream, type ShardStreamOptions } from "./shard-stream.ts";
 import type { ShardWatch } from "./shard-watch.ts";
 
-export interface StreamedChangesOptions extends Pick<ShardStreamOptions, "advanced" | "clock" | "config"> {
+export interface StreamedChangesOptions extends Pick<
+  ShardStreamOptions,
+  "advanced" | "clock" | "config" | "counted"
+> {
   readonly links: () => ClusterLinks;
   readonly clients: MessagingClients;
 }
@@ -66,6 +69,7 @@ export class StreamedChanges implements MessageSource {
     this.#messaging.tracking.changesMissed();
     return new ShardStream(watch, kinds, {
       advanced,
+      counted: this.#options.counted,
       clock,
       config,
       requests: links().requests,

@@ -61,7 +61,7 @@ export function newProxyOrigin(member: ClusterMember, options: ClusterMemberOpti
 /** Takes the commands that other nodes forward. */
 export function newProxyTarget(member: ClusterMember, options: ClusterMemberOptions): ProxyTarget {
   const { clock, commands, executedFor } = options;
-  const answers = new LeaderAnswers(member);
+  const answers = new LeaderAnswers(member, commands);
   return new ProxyTarget({
     answers,
     commands,

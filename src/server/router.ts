@@ -21,7 +21,7 @@ import { ClientRouting, isSentinelCommand } from "./client-routing.ts";
 import { CatchUpWaits } from "./client/catch-up-waits.ts";
 import type { Client } from "./client/client.ts";
 import { ForwardedCall, type SentCommand } from "./client/forwarded-call.ts";
-import { Pause } from "./client/pause.ts";
+import { type AskLeader, Pause } from "./client/pause.ts";
 import { pendingCount } from "../engine/requests/pending-work.ts";
 import { answerQueued } from "./client/pipelined-transactions.ts";
 import { DataRouter } from "./data-router.ts";
@@ -43,6 +43,8 @@ export class Router {
   readonly #node: RoutedNode;
   readonly #local: LocalNode | null;
   readonly pause: Pause;
+  /** Null on a node. */
+  readonly #askHome: AskLeader | null;
   readonly #catchUp: CatchUpWaits;
   readonly #routing: ClientRouting;
   readonly #data: DataRouter;
@@ -52,6 +54,10 @@ export class Router {
     this.#node = options.node;
     this.#local = options.local;
     this.pause = options.pause ?? new Pause(options.clock, (untilMs) => options.local?.pauseExpiry(untilMs));
+    const { config, node } = options;
+    const askHome: AskLeader = (args, done) =>
+      void node.leaders.ask(node.clusterId, { args, waitMs: config.get("leader-wait-timeout") }, done);
+    this.#askHome = options.local === null ? askHome : null;
     this.#catchUp = new CatchUpWaits(options.node);
     this.#routing = new ClientRouting(options.node, options.config);
     this.#data = new DataRouter(options, this.#routing);
@@ -81,7 +87,8 @@ export class Router {
     if (refusal !== null) return isIdle && this.#reject(client, sent, refusal);
 
     const { command } = found;
-    if (this.pause.isOn && this.pause.holds(client, { command, sent }, this.#node.keyspace)) return false;
+    if (this.pause.isOn && this.pause.holds(client, { command, sent }, this.#node.keyspace, this.#askHome))
+      return false;
 
     const args = found.beforeLogging === null ? sent : found.beforeLogging(stringsOf(sent));
     if (client.transaction.isOpen) {

@@ -434,7 +434,10 @@ export class Server implements ServerPort, ClientHost {
     const isSlow = tookMs >= slowCommands.thresholdMs;
     if (!isSlow && longWait === null && command.runsOthers !== true) return;
     const sender = { address: isSlow || longWait !== null ? this.#addressOf(nodeId) : "", name: "" };
-    if (command.runsOthers === true) this.innerCalls.outerEnded(sender);
+    if (command.runsOthers === true) {
+      this.innerCalls.passOn(nodeId, request);
+      this.innerCalls.outerEnded(sender);
+    }
     if (longWait !== null) slowCommands.recordWait(sender, request, longWait);
     if (isSlow) this.statistics.noteSlow(sender, request);
   }

@@ -1,9 +1,11 @@
-// Pushes messages and changes of keys on the link of one gateway.
+// Pushes messages, changes of keys and the counts of inner commands on the link of one gateway.
 
 import type { ChangeCursor } from "../../engine/ports/changes-port.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { ChangeBuffer } from "../../server/messaging/change-buffer.ts";
 import { markedKeysOf, plainBatchOf } from "../../server/messaging/key-changes.ts";
+import { GatewayCalls } from "../../server/metrics/gateway-calls.ts";
+import type { InnerCallLog } from "../../server/metrics/inner-call-log.ts";
 import type { FollowedKinds } from "../protocol.ts";
 import type { GatewaySubscriptions } from "./gateway-subscriptions.ts";
 import type { MessageBacklog } from "./message-backlog.ts";
@@ -12,6 +14,7 @@ export interface PushedChangesOptions {
   readonly backlog: MessageBacklog;
   readonly keys: Pick<ChangeBuffer, "read">;
   readonly subscriptions: GatewaySubscriptions;
+  readonly innerCalls: Pick<InnerCallLog, "collect">;
   /** Bytes that wait to be sent on the link. */
   readonly queuedBytes: () => number;
 }
@@ -38,6 +41,7 @@ export class PushedChanges {
   #position: Position | null = null;
   /** Identifies the running series of reads of changed keys; null while there is none. */
   #tracking: object | null = null;
+  #inner: { readonly calls: GatewayCalls; readonly push: Push; readonly stop: () => void } | null = null;
 
   constructor(options: PushedChangesOptions) {
     this.#options = options;
@@ -55,6 +59,7 @@ export class PushedChanges {
   pump(appliedIndex: LogIndex, tellsIndex: boolean): void {
     const { backlog, queuedBytes, subscriptions } = this.#options;
     const position = this.#position;
+    if (tellsIndex) this.pushCounts();
     if (position === null) return;
     const { push } = position;
     if (subscriptions.isEmpty) position.index = Math.max(position.index, appliedIndex);
@@ -118,6 +123,26 @@ export class PushedChanges {
         read(cursor);
       });
     read({ bufferId: "", count: 0, revision: 0 });
+  }
+
+  /** From now on, the commands within the scripts and transactions of the gateway's clients are counted for it. */
+  count(gatewayId: number, isMonitored: boolean, push: Push): void {
+    const earlier = this.#inner;
+    const calls = new GatewayCalls(isMonitored);
+    const texts = earlier?.calls.takeTexts() ?? [];
+    this.#inner = { calls, push, stop: this.#options.innerCalls.collect(gatewayId, calls) };
+    if (texts.length > 0) push(texts);
+  }
+
+  pushCounts(): void {
+    const texts = this.#inner?.calls.takeTexts() ?? [];
+    if (texts.length > 0) this.#inner!.push(texts);
+  }
+
+  /** The link has ended. */
+  stop(): void {
+    this.stopTracking();
+    this.#inner?.stop();
   }
 
   stopTracking(): void {

@@ -3,6 +3,7 @@
 //
 //   raft.wait wanted timeout     as WAIT on the leader
 //   raft.headroom                the bytes that may be added before writes get OOM; negative if they get it now
+//   raft.nowrites { command name }   1 if all these calls of functions and scripts declare that they do not write
 //   cancel request-id            no reply; ends a wait
 //
 // A node that does not lead returns the question.
@@ -10,16 +11,20 @@
 import { stringsOf } from "../../base/argument-views.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { callsNoWritesScript } from "../../commands/scripting/no-writes.ts";
 import type { Disposition } from "../../engine/requests/request.ts";
 import type { CallOutcome } from "../../engine/slots/call-outcome.ts";
 import { integerReply } from "../../engine/slots/encoded-replies.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import type { LeaderRequest } from "../../forwarding/link-calls.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ProxyRequest, ProxyResponse } from "../../peer/proxy-codec.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { CopyWaits, WantedCopies } from "./copy-waits.ts";
 
 export const waitWord = "raft.wait";
 export const headroomWord = "raft.headroom";
+export const noWritesWord = "raft.nowrites";
 
 /** How a node or a gateway asks. */
 export interface ShardLeaders {
@@ -35,15 +40,43 @@ interface AnsweringMember {
   readonly copyWaits: CopyWaits;
   readonly disposition: Disposition;
   readonly limits: { readonly headroomBytes: number };
+  readonly replica: { readonly stateMachine: { readonly keyspace: Keyspace } };
+}
+
+/** The response to `raft.headroom` or `raft.nowrites`. */
+export function answerAtOnce(
+  { disposition, limits, replica }: AnsweringMember,
+  commands: CommandTable,
+  { args, requestId }: Pick<ProxyRequest, "args" | "requestId">,
+): ProxyResponse {
+  if (disposition !== "serve") return { kind: "notExecuted", requestId };
+  const [word, ...texts] = stringsOf(args);
+  if (word === headroomWord) return integerResponse(requestId, limits.headroomBytes);
+  for (let at = 0; at < texts.length; at += 2) {
+    const call = [texts[at]!, texts[at + 1] ?? "", "0"];
+    const command = commands.match(call)?.command;
+    if (
+      command?.scope !== "data" ||
+      !callsNoWritesScript({ command, args: call }, replica.stateMachine.keyspace)
+    )
+      return integerResponse(requestId, 0);
+  }
+  return integerResponse(requestId, 1);
+}
+
+function integerResponse(requestId: number, value: number): ProxyResponse {
+  return { kind: "reply", requestId, bytes: bytesOf(integerReply(value)) };
 }
 
 /** The answering side; one for each member. */
 export class LeaderAnswers {
   readonly #member: AnsweringMember;
+  readonly #commands: CommandTable;
   /** By link, its open waits by request id. */
   readonly #waits = new WeakMap<object, Map<number, object>>();
 
-  constructor(member: AnsweringMember) {
+  constructor(member: AnsweringMember, commands: CommandTable) {
+    this.#commands = commands;
     this.#member = member;
   }
 
@@ -55,12 +88,11 @@ export class LeaderAnswers {
   ): boolean {
     const [word, ...texts] = stringsOf(args);
     const [first = 0, second = 0] = texts.map((text) => parseSafeInteger(text) ?? 0);
-    const answer = (value: number): void =>
-      respond({ kind: "reply", requestId, bytes: bytesOf(integerReply(value)) });
+    const answer = (count: number): void => respond(integerResponse(requestId, count));
     if (word === "cancel") this.#cancel(asker, first);
-    else if (word !== waitWord && word !== headroomWord) return false;
+    else if (word === headroomWord) respond(answerAtOnce(this.#member, this.#commands, { args, requestId }));
+    else if (word !== waitWord) return false;
     else if (this.#member.disposition !== "serve") respond({ kind: "notExecuted", requestId });
-    else if (word === headroomWord) answer(this.#member.limits.headroomBytes);
     else this.#wait(asker, requestId, { wanted: first, timeoutMs: second }, answer);
     return true;
   }

@@ -57,10 +57,8 @@ export class Account {
   /** The leader has run the command. It tells only gateways how long that took. */
   ranElsewhere(request: Request, failed: boolean): void {
     const { command, queued } = request;
-    if (queued !== null) {
-      this.#client.inbox.recordTransaction(queued);
-      return this.ranInstead(sentExec, request, { isFromHere: false, failed });
-    }
+    if (command.runsOthers === true) this.#client.inbox.recordInner(request, queued);
+    if (queued !== null) return this.ranInstead(sentExec, request, { isFromHere: false, failed });
     const { commands, traffic } = this.#host.statistics;
     if (request.tookMs > 0) {
       if (traffic.isOn) this.#measure(request, request.tookMs);

@@ -100,7 +100,7 @@ export class ForwardedCall implements Requester {
     // Answering ends the transaction.
     const { queued } = transaction;
     const failed = encoded[0] === errorMark;
-    if (!done.isFromHere) inbox.recordTransaction(queued);
+    if (!done.isFromHere) inbox.recordInner(done.request, queued);
     this.#later?.answer(() => {
       const remainder = this.#remainder;
       this.#remainder = null;

@@ -148,14 +148,17 @@ export class Inbox implements InboxPort, TrackingClient {
   monitor(): void {
     this.isMonitor = true;
     this.#messaging.monitors.add(this);
+    this.#messaging.source.trackingChanged();
   }
 
   /** Ends all subscriptions, tracking and monitoring. */
   close(): void {
     this.subscriber.clear();
     if (this.tracking !== null) this.track(null);
-    if (this.isMonitor) this.#messaging.monitors.remove(this);
+    if (!this.isMonitor) return;
     this.isMonitor = false;
+    this.#messaging.monitors.remove(this);
+    this.#messaging.source.trackingChanged();
   }
 
   // ── What the client does ────────────────────────────────────────────────────────────────────────────────────────
@@ -225,11 +228,16 @@ export class Inbox implements InboxPort, TrackingClient {
     this.#afterReports = then;
   }
 
-  /** Another node has run the client's transaction. This node's monitors see its queued commands. */
-  recordTransaction(queued: Iterable<QueuedCommand>): void {
+  /** Another node has run the client's script or transaction. This node's monitors see the calls in its report, or else the queued ones. */
+  recordInner({ report }: Request, queued: Iterable<QueuedCommand> | null): void {
     const { monitors } = this.#messaging;
     if (!monitors.isWatched) return;
-    for (const { command, sent, dbIndex } of queued)
+    const reported = report?.innerCalls ?? [];
+    for (const call of reported) {
+      const found = this.#client.context.commands.lookup(call.args);
+      if (found.kind === "command") monitors.recordInner({ ...call, command: found.command });
+    }
+    for (const { command, sent, dbIndex } of reported.length === 0 ? (queued ?? []) : [])
       if (command.scope === "data")
         monitors.recordInner({ command, args: stringsOf(sent), dbIndex, isOfScript: false });
   }

@@ -20,7 +20,7 @@ export interface MessageSource {
   subscribersChanged(kind: SubscriptionKind, name: string): void;
   /** What the reply to a change of subscriptions waits for. */
   readonly afterSubscribing: readonly MessageWait[];
-  /** Some client has switched tracking on or off. */
+  /** Some client has switched tracking or MONITOR on or off. */
   trackingChanged(): void;
   /** What the reply to CLIENT TRACKING ON waits for. */
   afterTracking(done: () => void): boolean;

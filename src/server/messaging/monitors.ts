@@ -77,6 +77,11 @@ export class Monitors {
     }
   }
 
+  /** Removes the inner commands that wait to be shown, and returns them. */
+  takeInner(): readonly MonitoredInnerCall[] {
+    return this.#inner.splice(0);
+  }
+
   /** How many inner commands wait to be shown. */
   get innerCount(): number {
     return this.#inner.length;

@@ -8,10 +8,14 @@
 
 import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import type { Clock } from "../../base/clock.ts";
+import { CallReport } from "../../engine/call-report.ts";
 import type { RunnableCommand } from "../../engine/command.ts";
 import type { InnerCalls } from "../../engine/inner-calls.ts";
+import type { Request } from "../../engine/requests/request.ts";
+import { isTransaction } from "../../engine/slots/footprint.ts";
 import type { Monitors } from "../messaging/monitors.ts";
 import type { CommandStatistics } from "./command-statistics.ts";
+import type { GatewayCalls, InnerCounts } from "./gateway-calls.ts";
 import type { Sender } from "./slow-log.ts";
 import type { Statistics } from "./statistics.ts";
 
@@ -37,6 +41,8 @@ interface Timing {
   /** The calls of the running attempt that were too many to be kept one by one, and their time together. */
   excessCount: number;
   excessMs: number;
+  /** Of the running outer command, while a gateway wants to know. */
+  readonly recent: InnerCounts;
 }
 
 /** One call in 17 is timed. That is a prime, so that the samples do not always come from the same line of a script. */
@@ -71,6 +77,11 @@ export class InnerCallLog implements InnerCalls {
   readonly #timings = new Map<RunnableCommand, Timing>();
   /** The slow calls from a transaction's first slow command on. Its sender is known only when it has ended. */
   #slow: SlowCall[] = [];
+  /** By the id of the gateway. */
+  readonly #gateways = new Map<number, GatewayCalls>();
+  #isMonitoredElsewhere = false;
+  /** Those whose `recent` has calls. */
+  readonly #recent: Timing[] = [];
   /** The command that is being answered has run others: any errors in its reply are theirs. */
   hasRun = false;
   #isAttempt = false;
@@ -92,7 +103,7 @@ export class InnerCallLog implements InnerCalls {
   }
 
   began(command: RunnableCommand, args: GivenArguments, dbIndex: number, isOfScript: boolean): void {
-    if (this.#monitors.isWatched)
+    if (this.#monitors.isWatched || this.#isMonitoredElsewhere)
       this.#monitors.recordInner({ command, args: stringsOf(args), dbIndex, isOfScript });
     this.hasRun = true;
     const timing = this.#timings.get(command) ?? this.#newTiming(command);
@@ -129,6 +140,7 @@ export class InnerCallLog implements InnerCalls {
     if (error === null) return;
     if (this.#isAttempt) this.#restoreErrors ??= commands.savedErrors();
     begun.timing.counters.failedCalls++;
+    if (this.#gateways.size > 0) this.#recentOf(begun.timing).failedCalls++;
     commands.countError(error, depth);
   }
 
@@ -163,6 +175,26 @@ export class InnerCallLog implements InnerCalls {
     this.#restoreErrors = null;
   }
 
+  /** Collects the inner commands of a gateway's clients in `calls`, until the returned function is called. */
+  collect(gatewayId: number, calls: GatewayCalls): () => void {
+    const changed = (): void =>
+      void (this.#isMonitoredElsewhere = this.#gateways.values().some(({ isMonitored }) => isMonitored));
+    this.#gateways.set(gatewayId, calls);
+    changed();
+    return () => {
+      if (this.#gateways.get(gatewayId) === calls) this.#gateways.delete(gatewayId);
+      changed();
+    };
+  }
+
+  /** To be called before `outerEnded` for a request of another process. The steps of cross-shard commands are not the client's own calls. */
+  passOn(senderId: number, request: Request): void {
+    const calls = this.#gateways.get(senderId);
+    if (calls === undefined || (request.command.script === undefined && !isTransaction(request))) return;
+    for (const { counters, recent } of this.#recent) calls.add(counters.name, recent);
+    if (calls.isMonitored) (request.report ??= new CallReport(false)).innerCalls = this.#monitors.takeInner();
+  }
+
   /** The command that ran others for `sender` has been answered, and counted. */
   outerEnded(sender: Sender): void {
     const { slowCommands } = this.#statistics;
@@ -170,15 +202,27 @@ export class InnerCallLog implements InnerCalls {
       for (const { command, args, tookMs, isOfScript } of this.#slow.splice(0))
         slowCommands.record(isOfScript ? theScript : sender, command, args, tookMs);
     }
+    for (let timing = this.#recent.pop(); timing !== undefined; timing = this.#recent.pop())
+      timing.recent.calls = timing.recent.failedCalls = timing.recent.tookMs = 0;
     this.#depth = 0;
     this.hasRun = false;
     this.#statistics.commands.forgetErrorsBelow(0);
     this.#monitors.forgetInner();
   }
 
-  #count({ counters }: Timing, tookMs: number): void {
-    counters.called(tookMs, this.#statistics.latencyTracked);
+  #count(timing: Timing, tookMs: number): void {
+    timing.counters.called(tookMs, this.#statistics.latencyTracked);
     this.#statistics.commandsProcessed++;
+    if (this.#gateways.size === 0) return;
+    const recent = this.#recentOf(timing);
+    recent.calls++;
+    recent.tookMs += tookMs;
+  }
+
+  /** The caller counts a call or a failure in it. */
+  #recentOf(timing: Timing): InnerCounts {
+    if (timing.recent.calls + timing.recent.failedCalls === 0) this.#recent.push(timing);
+    return timing.recent;
   }
 
   #addPending(timing: Timing, tookMs: number): void {
@@ -206,6 +250,7 @@ export class InnerCallLog implements InnerCalls {
       sampleMs: 0,
       excessCount: 0,
       excessMs: 0,
+      recent: { calls: 0, failedCalls: 0, tookMs: 0 },
     };
     this.#timings.set(command, timing);
     return timing;

@@ -159,3 +159,46 @@ test("on a gateway, CONFIG RESETSTAT resets the counters of all shards", () => {
   const misses = () => /keyspace_misses:(\d+)/.exec(talk.ask("INFO stats")[0])[1];
   expect([misses(), talk.ask("CONFIG RESETSTAT"), misses()]).toEqual(["2", ["OK"], "0"]);
 });
+
+test("a gateway counts and shows the commands within its clients' scripts and transactions, and no others", () => {
+  const { world, gateway, leader } = worldOf({ shards: 1 });
+  const script = `EVAL "redis.call('set', KEYS[1], 1) redis.pcall('lpush', KEYS[1], 1)" 1 k`;
+  const talk = world.talk(gateway, script, "CONFIG RESETSTAT");
+  const lines = [];
+  const { messaging } = gateway.serving.server;
+  // A client of the simulator takes no lines of MONITOR.
+  messaging.monitors.add({
+    protocol: 2,
+    send: (line) => lines.push(Buffer.from(line.encodedFor(2)).toString()),
+  });
+  messaging.source.trackingChanged();
+  world.talk(leader, script);
+  talk.ask(script, "MULTI", "SET k 2", script, "EXEC");
+  const shown = lines.map((line) => /(lua)?] "(\w+)"/.exec(line).slice(1).join(" ").trim());
+  const inner = ["lua set", "lua lpush"];
+  expect(shown).toEqual(["EVAL", ...inner, "MULTI", "SET", "EVAL", ...inner, "EXEC"]);
+  const [info] = talk.ask("INFO commandstats");
+  const counts = [...info.matchAll(/cmdstat_(eval|set|lpush):calls=(\d+).*failed_calls=(\d+)/g)];
+  expect(counts.map((match) => match.slice(1).join(" ")).sort()).toEqual([
+    "eval 2 0",
+    "lpush 2 2",
+    "set 3 0",
+  ]);
+});
+
+test("CLIENT PAUSE WRITE on a gateway lets scripts and functions with the flag no-writes run", () => {
+  const { world, gateway } = worldOf({ shards: 1 });
+  const register = (name, flags) =>
+    `redis.register_function{function_name='${name}', callback=function() return 1 end, flags={${flags}}}`;
+  const admin = world.talk(
+    gateway,
+    `FUNCTION LOAD "#!lua name=l\\n${register("reads", "'no-writes'")} ${register("writes", "")}"`,
+  );
+  const [sha] = admin.ask(`SCRIPT LOAD "#!lua flags=no-writes\\nreturn 2"`, "CLIENT PAUSE 100000 WRITE");
+  const talk = world.talk(gateway);
+  talk.send("FCALL reads 0", "MULTI", `EVALSHA ${sha} 0`, "FCALL reads 0", "EXEC", "FCALL writes 0");
+  world.whole.run(200);
+  expect(talk.takeReplies()).toEqual(["1", "OK", "QUEUED", "QUEUED", "[2, 1]"]);
+  admin.ask("CLIENT UNPAUSE");
+  expect(talk.ask()).toEqual(["1"]);
+});

@@ -10,7 +10,7 @@ import { formatAddress } from "../../config/parse-value.ts";
 import type { DeniedAttempt } from "../../engine/permissions/denial-log.ts";
 import { passwordHash } from "../../engine/permissions/password.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
-import { errorReply, integerReply } from "../../engine/slots/encoded-replies.ts";
+import { errorReply } from "../../engine/slots/encoded-replies.ts";
 import type { CommandTable, FoundCommand } from "../../engine/table.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { gatewayIdMin, subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
@@ -18,7 +18,7 @@ import type { ClusterMember } from "../../node/cluster-member.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import type { TargetSession } from "../../forwarding/proxy-target.ts";
 import { outcomesWord } from "../../forwarding/kept-replies.ts";
-import { headroomWord } from "../../node/requests/leader-questions.ts";
+import { answerAtOnce, headroomWord, noWritesWord } from "../../node/requests/leader-questions.ts";
 import type { Connection } from "../../peer/connection.ts";
 import { pushesId } from "../../peer/flow/part-sender.ts";
 import type { Hello } from "../../peer/hello.ts";
@@ -120,6 +120,7 @@ export class GatewaySession implements TargetSession {
     this.changes = new PushedChanges({
       ...environment,
       subscriptions: this.#subscriptions,
+      innerCalls: server.innerCalls,
       queuedBytes: () => this.sender.queuedBytesOf(pushesId),
     });
   }
@@ -272,10 +273,6 @@ export class GatewaySession implements TargetSession {
         return hasHistory(member, words)
           ? answer(yes)
           : this.#whenCurrent(request, () => (hasHistory(member, words) ? yes : no));
-      case "time":
-        return answer([String(Math.floor(node.nowMs()))]);
-      case headroomWord:
-        return this.#tellHeadroom(request.requestId);
       case "follow": {
         const index = parseSafeInteger(first) ?? -1;
         const kinds = second === "all" ? "all" : "local";
@@ -308,15 +305,22 @@ export class GatewaySession implements TargetSession {
         );
       }
       default:
-        return this.#fail(request.requestId, errors.syntax);
+        return this.#takeForReplies(request, answer);
     }
   }
 
-  #tellHeadroom(requestId: number): void {
-    const { disposition, limits } = this.#environment.member;
-    if (disposition !== "serve") this.sender.response({ kind: "notExecuted", requestId });
-    else
-      this.sender.response({ kind: "reply", requestId, bytes: bytesOf(integerReply(limits.headroomBytes)) });
+  /** The requests by which a gateway gives its clients the replies of a leader. */
+  #takeForReplies(
+    request: ProxyRequest<readonly string[]>,
+    answer: (texts: readonly string[]) => void,
+  ): void {
+    const { commands, member, node } = this.#environment;
+    const [word, first] = request.args;
+    if (word === "time") answer([String(Math.floor(node.nowMs()))]);
+    else if (word === "count") this.changes.count(this.from, first === "1", answer);
+    else if (word === headroomWord || word === noWritesWord)
+      this.sender.response(answerAtOnce(member, commands, request));
+    else this.#fail(request.requestId, errors.syntax);
   }
 
   #flushSoon(): void {
@@ -407,6 +411,7 @@ export class GatewaySession implements TargetSession {
     const readsOptions = fullName === "config|get";
     this.#calls.begin(requestId, readsOptions ? { ...request, protocol: 2 } : request, (encoded) => {
       const bytes = readsOptions ? withoutSecrets(encoded) : encoded;
+      this.changes.pushCounts();
       this.#flush();
       this.sender.response({ kind: "reply", requestId, bytes }, { clientId: requestId, followsPushes: true });
     });
@@ -422,7 +427,7 @@ export class GatewaySession implements TargetSession {
 
   #closed(): void {
     const { closed, member } = this.#environment;
-    this.changes.stopTracking();
+    this.changes.stop();
     this.#calls.cancelAll();
     if (!member.isStopped) member.proxyTarget.sessionClosed(this);
     closed(this);

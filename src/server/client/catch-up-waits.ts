@@ -62,6 +62,9 @@ export function needsCatchUp(context: LocalContext, command: LocalCommand, args:
   // The commands of a transaction are checked when they run, but nobody else checks the keys of WATCH.
   const isCheckedLater = command.group === "transactions" && command.keySpecs.length === 0;
   // Nodes and operators need RAFT.* in every state.
-  const isExempt = isCheckedLater || command.group === "raft" || command.flags.includes("no_auth");
+  // Unsubscribing gives access to nothing, and a later PUBLISH of another client must not pass it.
+  const isUnsubscribing = command.changesSubscriptions === true && command.channels === undefined;
+  const isExempt =
+    isCheckedLater || isUnsubscribing || command.group === "raft" || command.flags.includes("no_auth");
   return !isExempt && !cluster.leading && server.access.isDefined(client.user);
 }

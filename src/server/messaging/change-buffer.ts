@@ -99,6 +99,13 @@ export class ChangeBuffer {
       clock.endOfTurn(() => this.#waiting.has(answer) && answer());
   }
 
+  /** Answers the readers now if changes wait for them; to be called between commands. Cheap. */
+  wake(): void {
+    if (!this.#isWaking) return;
+    this.#isWaking = false;
+    for (const answer of [...this.#waiting]) answer();
+  }
+
   get #count(): number {
     return this.#droppedCount + this.#changes.length;
   }
@@ -131,10 +138,7 @@ export class ChangeBuffer {
   #wakeSoon(): void {
     if (this.#isWaking || this.#waiting.size === 0) return;
     this.#isWaking = true;
-    this.#options.clock.endOfTurn(() => {
-      this.#isWaking = false;
-      for (const answer of [...this.#waiting]) answer();
-    });
+    this.#options.clock.endOfTurn(() => this.wake());
   }
 }
 

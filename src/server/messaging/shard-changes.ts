@@ -122,6 +122,8 @@ export class ShardChanges implements ChangesPort {
 
   /** To be called once a turn. */
   poll(): void {
+    // A gateway gets the changes together with the replies, so a read that follows a write is not taken for older than it.
+    this.keys.wake();
     this.keyReaders.poll();
     this.eventReaders.poll();
   }

@@ -202,3 +202,17 @@ test("CLIENT PAUSE WRITE on a gateway lets scripts and functions with the flag n
   admin.ask("CLIENT UNPAUSE");
   expect(talk.ask()).toEqual(["1"]);
 });
+
+test("on a gateway, a PUBLISH does not pass an earlier UNSUBSCRIBE", () => {
+  const { world, whole, gateway } = worldOf({ shards: 1 });
+  const subscriber = whole.connect(gateway.name);
+  subscriber.send(["HELLO", "3"], () => undefined);
+  subscriber.send(["SUBSCRIBE", "c"], null);
+  const publisher = world.talk(gateway);
+  whole.run(100);
+  subscriber.send(["UNSUBSCRIBE"], null);
+  while (![...gateway.serving.server.clients].some(({ lastCommand }) => lastCommand === "unsubscribe"))
+    whole.run(0.01);
+  expect(gateway.serving.server.subscriptions.count("channel")).toBe(0);
+  expect(publisher.ask("PUBLISH c m")).toEqual(["0"]);
+});

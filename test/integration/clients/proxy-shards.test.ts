@@ -241,7 +241,7 @@ async function checkTransactions(client: RespClient, other: VlotProcess, { near,
 async function checkCopies(client: RespClient, { near, far }: Keys): Promise<void> {
   expect(await client.ask("SET", near, "1")).toBe("OK");
   expect(await client.ask("SET", far, "1")).toBe("OK");
-  expect(await client.ask("WAIT", "1", "0")).toBe(0);
+  expect(await client.ask("WAIT", "1", "50")).toBe(0);
 }
 
 /** A script that only the asked node's shard has been told. */

@@ -126,7 +126,7 @@ scenario("WAIT tells on how many other nodes the writes are", async (place) => {
   expect(await client.ask("WAITAOF", "1", "2", "5000")).toEqual([1, 2]);
   expect(await client.ask("WAIT", "3", "100")).toBe(2);
   const leader = await cluster.leader();
-  for (const follower of cluster.others(leader)) expect(await follower.ask("WAIT", "2", "0")).toBe(1);
+  for (const follower of cluster.others(leader)) expect(await follower.ask("WAIT", "2", "0")).toBe(2);
   expect(await client.askAll([["MULTI"], ["WAIT", "9", "0"], ["EXEC"]])).toEqual(["OK", "QUEUED", [2]]);
 });
 

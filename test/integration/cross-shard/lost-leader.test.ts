@@ -29,7 +29,7 @@ long(scenario)("forwarded writes run once and get their replies; no notification
       ["CLIENT", "TRACKING", "ON"],
       ["GET", cached],
     ]);
-    const flush = reader.next();
+    const invalidation = reader.next();
     const popped = popper.ask("BLPOP", queue, "0");
     const count = 4 * rounds * pipelineLength;
     const events = Promise.all(Array.from({ length: count }, () => subscriber.next()));
@@ -41,7 +41,7 @@ long(scenario)("forwarded writes run once and get their replies; no notification
     expect(replies).toEqual(Array.from({ length: count }, (_, at) => total + at + 1));
     total += count;
     expect(await near.ask("GET", counter)).toBe(String(total));
-    expect(plain(await flush)).toEqual(["invalidate", null]);
+    expect(plain(await invalidation)).toEqual(["invalidate", [cached]]);
     reader.close();
     await events;
     // A notification that came twice would be taken for this reply.

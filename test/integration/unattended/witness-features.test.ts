@@ -60,7 +60,6 @@ long(scenario)(
         expect(await client.ask("WAIT", "2", "100")).toBeLessThanOrEqual(1);
       }
     }
-    // Of another shard than its home, a gateway knows only that a majority has the write.
     const counts = [];
     for (const key of ["a", "b"])
       counts.push(
@@ -73,7 +72,7 @@ long(scenario)(
           ])
         )[1],
       );
-    expect(counts.sort()).toEqual([0, 1]);
+    expect(counts).toEqual([1, 1]);
 
     await m1.stop();
     const later = { ...keys, prefix: "later" };

@@ -11,7 +11,8 @@ interface Reading {
   readonly highMs: number;
 }
 
-const askEveryMs = 5000;
+/** The pause between questions doubles, because the first answer may be slow while the process starts. */
+const pauseMs = { min: 100, max: 5000 } as const;
 
 /** One for each gateway. It is the machine's clock until a leader has answered. */
 export class HomeClock implements Clock {
@@ -19,6 +20,7 @@ export class HomeClock implements Clock {
   isSet = false;
   readonly #machine: Clock;
   #reading: Reading = { lowMs: -Infinity, highMs: Infinity };
+  #pauseMs: number = pauseMs.min;
   /** The last question. */
   #asked = { link: 0, atMs: 0, isOpen: false };
 
@@ -37,7 +39,8 @@ export class HomeClock implements Clock {
   update({ homeLink, requests }: Pick<ClusterLinks, "homeLink" | "requests">, set: () => void): void {
     const [link, atMs] = [homeLink(), this.monotonicMs()];
     const last = this.#asked;
-    if (link === last.link && (last.isOpen || atMs - last.atMs < askEveryMs)) return;
+    if (link === last.link && (last.isOpen || atMs - last.atMs < this.#pauseMs)) return;
+    if (link === last.link && link !== 0) this.#pauseMs = Math.min(pauseMs.max, 2 * this.#pauseMs);
     const asked = (this.#asked = { link, atMs, isOpen: link !== 0 });
     const answered = (reply: string | null): void => {
       asked.isOpen = false;

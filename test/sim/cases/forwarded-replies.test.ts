@@ -1,6 +1,7 @@
 // Commands whose replies depend on what only a leader knows get the leader's reply on a gateway, a follower and a node of another shard.
 
 import { expect, test } from "bun:test";
+import { sized } from "../../support/long-tests.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { worldStartMs } from "../world/virtual-time.ts";
 
@@ -22,7 +23,7 @@ function timeErrorMs({ whole }, reply) {
   return seconds * 1000 + micros / 1000 - worldStartMs - whole.time.nowMs;
 }
 
-test.each([-50_000, 7_200_000])(
+test.each(sized({ quick: [-50_000], long: [-50_000, 7_200_000] }))(
   "TIME is the cluster's on machines whose clocks are off by %d ms",
   (wallOffsetMs) => {
     const { world, whole, gateway, follower } = worldOf({}, { wallOffsetMs });

@@ -1,6 +1,7 @@
 // Client-side caches behave on a gateway, on a follower and on a node of another shard as they do on the leader.
 
 import { expect, test } from "bun:test";
+import { sized } from "../../support/long-tests.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 
 /** The keys of {a} are in the first shard, and those of {b} in the last. */
@@ -37,7 +38,7 @@ const writes = [
   ["MULTI", "SET {a}k 1", `EVAL ${script} 1 {b}k`, "EXEC"],
 ];
 
-for (const shards of [1, 2]) {
+for (const shards of sized({ quick: [2], long: [1, 2] })) {
   test(`with ${shards} shards, NOLOOP hides a client's own writes and no others`, () => {
     const { world, entrances } = worldOf(shards);
     for (const entrance of entrances)
@@ -72,7 +73,7 @@ for (const shards of [1, 2]) {
     }
   });
 
-  test(`with ${shards} shards, a flush gives the null, and nothing else does`, () => {
+  test(`with ${shards} shards, a flush gives the null`, () => {
     const { world, entrances } = worldOf(shards);
     const caches = entrances.map((entrance) => cacheAt(world, entrance));
     const expectAfter = (entrance, lines, expected) => {
@@ -85,7 +86,6 @@ for (const shards of [1, 2]) {
     for (const entrance of entrances)
       for (const flush of [["FLUSHALL"], ["FLUSHDB"], ["MULTI", "FLUSHALL", "EXEC"]])
         expectAfter(entrance, flush, nulls);
-    if (shards === 1) expectAfter(entrances[0], ["SWAPDB 0 1"], ["[{b}k]"]);
   });
 
   test(`with ${shards} shards, a failover invalidates the held keys by name`, () => {
@@ -105,6 +105,14 @@ for (const shards of [1, 2]) {
     expect(pushes).toEqual(["[{b}1]", "[{b}2]", "(nil)", "(nil)"]);
   });
 }
+
+test("SWAPDB invalidates by name", () => {
+  const { world, entrances, leader } = worldOf(1);
+  const caches = entrances.map((entrance) => cacheAt(world, entrance));
+  for (const { cache } of caches) cache.ask("GET k");
+  world.talk(leader, "SWAPDB 0 1");
+  for (const { invalidated } of caches) expect(invalidated()).toEqual(["[k]"]);
+});
 
 test("the undeclared keys that a cross-shard script reads are tracked by name", () => {
   const { world, entrances } = worldOf(2);

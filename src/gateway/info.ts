@@ -40,7 +40,7 @@ export function runInfo(host: CommandHost, context: LocalContext, args: readonly
     (title) => dataSections.includes(title) || title === "Stats" || title === "Modules",
   );
   // Before its reply, a leader sends the counts of the commands within scripts and transactions.
-  const hasCounts = first.has("Commandstats");
+  const hasCounts = ["Commandstats", "Errorstats", "Stats"].some((title) => first.has(title));
   if (asked.length === 0 && !hasCounts) return context.reply.verbatim("txt", textOfSections(first));
   const later = context.client.answerLater();
   const shardIds = shardIdsOf(links);
@@ -79,7 +79,9 @@ export function runResetStat(
       if (replies.push(reply) < shardIds.length) return;
       // The counts of earlier inner commands have come with the replies. As in Redis, this command is the first that counts.
       server.resetStatistics();
-      server.statistics.commands.of(context.commands.find("config|resetstat")!).calls++;
+      server.statistics.commands
+        .of(context.commands.find("config|resetstat")!)
+        .called(0, server.statistics.latencyTracked);
       later.answer(() => client.pass(bytesOf(replies.find(isErrorReply) ?? reply)));
     });
 }

@@ -8,7 +8,7 @@
 //   sync                            1 once the gateway has all views, messages and changes of keys from before
 //   history term index crc          1 if the node has committed that entry; 0 from a confirmed leader that has not
 //   time                            the time by which keys expire, in milliseconds since 1970
-//   count monitored                 any number of `{ command calls failed-calls milliseconds }`, for the calls within the gateway's scripts and
+//   count monitored                 any number of `{ figure name sum }`, for the calls within the gateway's scripts and
 //                                   transactions. With monitored = 1, the report of each has the calls themselves
 //   raft.headroom, raft.nowrites    see node/requests/leader-questions.ts
 //   follow index kinds              any number of `messages index { sharded channel message }`, with all that the gateway subscribes to

@@ -86,29 +86,42 @@ export class CommandLedger {
     if (needsOneShard(this.#table, call)) counted.oneShardCalls++;
   }
 
-  /** `args` were refused before they ran. Unknown commands have no counters. */
-  rejected(args: readonly string[]): void {
+  /** `args` were refused before they ran. Unknown commands have no counters, and give undefined. */
+  rejected(args: readonly string[]): CommandStatistics | undefined {
     const command = this.#table.find(args[0] as string);
-    if (command === undefined) return;
+    if (command === undefined) return undefined;
     const inner = command.scope === "container" ? args[1] : undefined;
     const refused = inner === undefined ? command : this.#table.find(`${command.name}|${inner}`);
-    if (refused !== undefined) this.of(refused).rejectedCalls++;
+    if (refused === undefined) return undefined;
+    this.of(refused).rejectedCalls++;
+    return this.of(refused);
   }
 
   /**
    * A command was answered with an error; `text` begins with its code. `depth` says within how many others the command ran: when it
-   * ends with what one within it has raised, that is the same error.
+   * ends with what one within it has raised, that is the same error. Returns the code, or null in that case.
    */
-  countError(text: string, depth = 0): void {
-    const isRaised = this.#raisedAt === depth + 1 && text.startsWith(this.#raised);
+  countError(text: string, depth = 0): string | null {
+    const isRaised = this.isRaised(text, depth);
     this.#raised = text;
     this.#raisedAt = depth;
-    if (isRaised) return;
-    this.totalErrors++;
+    if (isRaised) return null;
     const space = text.indexOf(" ");
     const code = space < 0 ? text : text.slice(0, space);
+    this.addErrors(code, 1);
+    return code;
+  }
+
+  /** Whether the error of a command at `depth` is the one that a command within it has raised. */
+  isRaised(text: string, depth: number): boolean {
+    return this.#raisedAt === depth + 1 && text.startsWith(this.#raised);
+  }
+
+  addErrors(code: string, added: number): void {
+    this.totalErrors += added;
     const count = this.#errors.get(code);
-    if (count !== undefined || this.#errors.size < errorCodesMax) this.#errors.set(code, (count ?? 0) + 1);
+    if (count !== undefined || this.#errors.size < errorCodesMax)
+      this.#errors.set(code, (count ?? 0) + added);
   }
 
   /** Returns what restores all counts of errors as they are now. O(commands). */

@@ -3,37 +3,33 @@
 import type { CommandTable } from "../../engine/table.ts";
 import type { Statistics } from "./statistics.ts";
 
-/** What is to be added to the counters of one command. */
-export interface InnerCounts {
-  calls: number;
-  failedCalls: number;
-  tookMs: number;
-}
+/** What a sum counts: a figure of the command with its name, or the errors with that code. */
+export type InnerFigure = (typeof commandFigures)[number] | "errors";
+
+const commandFigures = ["calls", "micros", "failedCalls", "rejectedCalls"] as const;
 
 /** One for each gateway that has asked this node for them. */
 export class GatewayCalls {
   /** The gateway has clients in MONITOR mode. It then gets the calls themselves, in the report of each command. */
   readonly isMonitored: boolean;
-  readonly #counts = new Map<string, InnerCounts>();
+  readonly #sums = new Map<InnerFigure, Map<string, number>>();
 
   constructor(isMonitored: boolean) {
     this.isMonitored = isMonitored;
   }
 
-  add(name: string, { calls, failedCalls, tookMs }: InnerCounts): void {
-    const sums = this.#counts.get(name);
-    if (sums === undefined) return void this.#counts.set(name, { calls, failedCalls, tookMs });
-    sums.calls += calls;
-    sums.failedCalls += failedCalls;
-    sums.tookMs += tookMs;
+  add(figure: InnerFigure, name: string, amount: number): void {
+    let sums = this.#sums.get(figure);
+    if (sums === undefined) this.#sums.set(figure, (sums = new Map()));
+    sums.set(name, (sums.get(name) ?? 0) + amount);
   }
 
-  /** The counts since the last call, as `{ name calls failed-calls milliseconds }`. */
+  /** The sums since the last call, as `{ figure name sum }`. */
   takeTexts(): string[] {
-    const texts = [...this.#counts].flatMap(([name, { calls, failedCalls, tookMs }]) =>
-      [name, calls, failedCalls, tookMs].map(String),
-    );
-    this.#counts.clear();
+    const texts: string[] = [];
+    for (const [figure, sums] of this.#sums)
+      for (const [name, sum] of sums) texts.push(figure, name, String(sum));
+    this.#sums.clear();
     return texts;
   }
 }
@@ -44,13 +40,13 @@ export function addInnerCounts(
   commands: CommandTable,
   texts: readonly string[],
 ): void {
-  for (let at = 0; at + 3 < texts.length; at += 4) {
-    const command = commands.find(texts[at]!);
-    if (command === undefined) continue;
-    const counters = statistics.commands.of(command);
-    counters.calls += Number(texts[at + 1]);
-    counters.failedCalls += Number(texts[at + 2]);
-    counters.micros += Number(texts[at + 3]) * 1000;
-    statistics.commandsProcessed += Number(texts[at + 1]);
+  for (let at = 0; at + 2 < texts.length; at += 3) {
+    const [name, sum] = [texts[at + 1]!, Number(texts[at + 2])];
+    const figure = commandFigures.find((each) => each === texts[at]);
+    const command = commands.find(name);
+    if (texts[at] === "errors") statistics.commands.addErrors(name, sum);
+    if (figure === undefined || command === undefined) continue;
+    statistics.commands.of(command)[figure] += sum;
+    if (figure === "calls") statistics.commandsProcessed += sum;
   }
 }

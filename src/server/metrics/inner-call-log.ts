@@ -12,10 +12,12 @@ import { CallReport } from "../../engine/call-report.ts";
 import type { RunnableCommand } from "../../engine/command.ts";
 import type { InnerCalls } from "../../engine/inner-calls.ts";
 import type { Request } from "../../engine/requests/request.ts";
+import { errorReply } from "../../engine/slots/encoded-replies.ts";
 import { isTransaction } from "../../engine/slots/footprint.ts";
+import type { Reply } from "../../resp/reply.ts";
 import type { Monitors } from "../messaging/monitors.ts";
 import type { CommandStatistics } from "./command-statistics.ts";
-import type { GatewayCalls, InnerCounts } from "./gateway-calls.ts";
+import type { GatewayCalls, InnerFigure } from "./gateway-calls.ts";
 import type { Sender } from "./slow-log.ts";
 import type { Statistics } from "./statistics.ts";
 
@@ -41,8 +43,9 @@ interface Timing {
   /** The calls of the running attempt that were too many to be kept one by one, and their time together. */
   excessCount: number;
   excessMs: number;
-  /** Of the running outer command, while a gateway wants to know. */
-  readonly recent: InnerCounts;
+  /** The calls of the running outer command and their time, while a gateway wants to know. */
+  recentCount: number;
+  recentMs: number;
 }
 
 /** One call in 17 is timed. That is a prime, so that the samples do not always come from the same line of a script. */
@@ -56,6 +59,8 @@ const sampleMsMax = 0.1;
 
 /** An attempt keeps the durations of so many calls. Its further calls count with the mean of their command. */
 const pendingCallsMax = 4096;
+/** A gateway is told of half as many errors of one script at most. */
+const recentErrorsMax = 100_000;
 
 const noArguments: readonly string[] = [];
 
@@ -80,8 +85,10 @@ export class InnerCallLog implements InnerCalls {
   /** By the id of the gateway. */
   readonly #gateways = new Map<number, GatewayCalls>();
   #isMonitoredElsewhere = false;
-  /** Those whose `recent` has calls. */
+  /** Those with a `recentCount`. */
   readonly #recent: Timing[] = [];
+  /** What the errors of the running outer command have added to the counters. */
+  readonly #recentErrors: (readonly [figure: InnerFigure, name: string])[] = [];
   /** The command that is being answered has run others: any errors in its reply are theirs. */
   hasRun = false;
   #isAttempt = false;
@@ -92,6 +99,7 @@ export class InnerCallLog implements InnerCalls {
   /** What there was when it began. */
   #slowCountBefore = 0;
   #monitoredCountBefore = 0;
+  #errorCountBefore = 0;
   #hadRunBefore = false;
   /** Null until it has had an error. */
   #restoreErrors: (() => void) | null = null;
@@ -140,21 +148,26 @@ export class InnerCallLog implements InnerCalls {
     if (error === null) return;
     if (this.#isAttempt) this.#restoreErrors ??= commands.savedErrors();
     begun.timing.counters.failedCalls++;
-    if (this.#gateways.size > 0) this.#recentOf(begun.timing).failedCalls++;
-    commands.countError(error, depth);
+    this.#recordError("failedCalls", begun.timing.counters, commands.countError(error, depth));
   }
 
   refused(args: readonly string[], error: string): void {
     const { commands } = this.#statistics;
     if (this.#isAttempt) this.#restoreErrors ??= commands.savedErrors();
-    commands.rejected(args);
-    commands.countError(error, this.#depth + 1);
+    this.#recordError("rejectedCalls", commands.rejected(args), commands.countError(error, this.#depth + 1));
+  }
+
+  #recordError(figure: InnerFigure, counters: CommandStatistics | undefined, code: string | null): void {
+    if (this.#gateways.size === 0 || this.#recentErrors.length >= recentErrorsMax) return;
+    if (counters !== undefined) this.#recentErrors.push([figure, counters.name]);
+    if (code !== null) this.#recentErrors.push(["errors", code]);
   }
 
   attemptBegan(): void {
     this.#isAttempt = true;
     this.#slowCountBefore = this.#slow.length;
     this.#monitoredCountBefore = this.#monitors.innerCount;
+    this.#errorCountBefore = this.#recentErrors.length;
     this.#hadRunBefore = this.hasRun;
   }
 
@@ -166,6 +179,7 @@ export class InnerCallLog implements InnerCalls {
       this.#restoreErrors?.();
       this.#slow.splice(this.#slowCountBefore);
       this.#monitors.forgetInner(this.#monitoredCountBefore);
+      this.#recentErrors.splice(this.#errorCountBefore);
       this.hasRun = this.#hadRunBefore;
     }
     if (count === pendingCallsMax)
@@ -191,8 +205,20 @@ export class InnerCallLog implements InnerCalls {
   passOn(senderId: number, request: Request): void {
     const calls = this.#gateways.get(senderId);
     if (calls === undefined || (request.command.script === undefined && !isTransaction(request))) return;
-    for (const { counters, recent } of this.#recent) calls.add(counters.name, recent);
+    for (const { counters, recentCount, recentMs } of this.#recent) {
+      calls.add("calls", counters.name, recentCount);
+      calls.add("micros", counters.name, recentMs * 1000);
+    }
+    // The gateway counts an error reply itself.
+    if (this.#recentErrors.at(-1)?.[0] === "errors" && this.#isRaisedIn(request.requester.reply))
+      this.#recentErrors.pop();
+    for (const [figure, name] of this.#recentErrors) calls.add(figure, name, 1);
     if (calls.isMonitored) (request.report ??= new CallReport(false)).innerCalls = this.#monitors.takeInner();
+  }
+
+  /** Whether `reply` holds nothing but the error that the last inner command has raised. */
+  #isRaisedIn({ lastError, sizeBytes }: Reply): boolean {
+    return sizeBytes === errorReply(lastError).length && this.#statistics.commands.isRaised(lastError, 0);
   }
 
   /** The command that ran others for `sender` has been answered, and counted. */
@@ -203,7 +229,8 @@ export class InnerCallLog implements InnerCalls {
         slowCommands.record(isOfScript ? theScript : sender, command, args, tookMs);
     }
     for (let timing = this.#recent.pop(); timing !== undefined; timing = this.#recent.pop())
-      timing.recent.calls = timing.recent.failedCalls = timing.recent.tookMs = 0;
+      timing.recentCount = timing.recentMs = 0;
+    if (this.#recentErrors.length > 0) this.#recentErrors.length = 0;
     this.#depth = 0;
     this.hasRun = false;
     this.#statistics.commands.forgetErrorsBelow(0);
@@ -214,15 +241,8 @@ export class InnerCallLog implements InnerCalls {
     timing.counters.called(tookMs, this.#statistics.latencyTracked);
     this.#statistics.commandsProcessed++;
     if (this.#gateways.size === 0) return;
-    const recent = this.#recentOf(timing);
-    recent.calls++;
-    recent.tookMs += tookMs;
-  }
-
-  /** The caller counts a call or a failure in it. */
-  #recentOf(timing: Timing): InnerCounts {
-    if (timing.recent.calls + timing.recent.failedCalls === 0) this.#recent.push(timing);
-    return timing.recent;
+    if (timing.recentCount++ === 0) this.#recent.push(timing);
+    timing.recentMs += tookMs;
   }
 
   #addPending(timing: Timing, tookMs: number): void {
@@ -250,7 +270,8 @@ export class InnerCallLog implements InnerCalls {
       sampleMs: 0,
       excessCount: 0,
       excessMs: 0,
-      recent: { calls: 0, failedCalls: 0, tookMs: 0 },
+      recentCount: 0,
+      recentMs: 0,
     };
     this.#timings.set(command, timing);
     return timing;

@@ -187,10 +187,28 @@ test("a gateway counts and shows the commands within its clients' scripts and tr
   ]);
 });
 
+test("a gateway counts each error within a script once, as the leader does", () => {
+  const { world, gateway, leader } = worldOf({ shards: 1 });
+  const [direct, forwarded] = [leader, gateway].map((entrance) => {
+    const talk = world.talk(entrance, "CONFIG RESETSTAT");
+    for (const body of [
+      "redis.pcall('select', 99)",
+      "redis.call('select', 99)",
+      "redis.pcall('set', 'k', 1)",
+    ])
+      talk.ask(`EVAL_RO "${body}" 0`);
+    const [info] = talk.ask("INFO commandstats errorstats");
+    return info.replaceAll(/usec\w*=[\d.]+,/g, "").match(/stat_(ERR|select|set|eval_ro):\S+/g);
+  });
+  expect(direct).toContain("stat_ERR:count=3");
+  expect(forwarded).toEqual(direct);
+});
+
+const register = (name, flags) =>
+  `redis.register_function{function_name='${name}', callback=function() return 1 end, flags={${flags}}}`;
+
 test("CLIENT PAUSE WRITE on a gateway lets scripts and functions with the flag no-writes run", () => {
   const { world, gateway } = worldOf({ shards: 1 });
-  const register = (name, flags) =>
-    `redis.register_function{function_name='${name}', callback=function() return 1 end, flags={${flags}}}`;
   const admin = world.talk(
     gateway,
     `FUNCTION LOAD "#!lua name=l\\n${register("reads", "'no-writes'")} ${register("writes", "")}"`,

@@ -35,13 +35,14 @@ export function ownInfo(
 export function runInfo(host: CommandHost, context: LocalContext, args: readonly string[]): void {
   const { links } = host;
   const names = args.slice(1);
-  const first = ownSections(host, names);
-  const asked = [...first.keys()].filter(
+  const sections = ownSections(host, names);
+  const asked = [...sections.keys()].filter(
     (title) => dataSections.includes(title) || title === "Stats" || title === "Modules",
   );
   // Before its reply, a leader sends the counts of the commands within scripts and transactions.
-  const hasCounts = ["Commandstats", "Errorstats", "Stats"].some((title) => first.has(title));
-  if (asked.length === 0 && !hasCounts) return context.reply.verbatim("txt", textOfSections(first));
+  const counted = ["Commandstats", "Errorstats", "Stats"].filter((title) => sections.has(title));
+  if (asked.length === 0 && counted.length === 0)
+    return context.reply.verbatim("txt", textOfSections(sections));
   const later = context.client.answerLater();
   const shardIds = shardIdsOf(links);
   const answers: (Sections | null)[] = [];
@@ -57,11 +58,28 @@ export function runInfo(host: CommandHost, context: LocalContext, args: readonly
     callServer(links, context, call, (reply) => {
       answers[at] = isErrorReply(reply) ? null : sectionsIn(textIn(reply));
       if (--openCount > 0) return;
-      const sections = hasCounts ? ownSections(host, names) : first;
+      if (counted.length > 0) updateCounts(host, context, sections, counted);
       if (answers.every((answer) => answer !== null)) addData(sections, answers);
       later.answer((out) => out.verbatim("txt", textOfSections(sections)));
     });
   }
+}
+
+/** Reads these sections again. The INFO that waits for them has been counted meanwhile, and must not show itself. */
+function updateCounts(
+  host: CommandHost,
+  { commands }: LocalContext,
+  sections: Sections,
+  titles: readonly string[],
+): void {
+  const { statistics } = host.server;
+  const own = statistics.commands.of(commands.find("info")!);
+  const ownCount = Math.min(1, own.calls);
+  own.calls -= ownCount;
+  statistics.commandsProcessed -= ownCount;
+  for (const [title, fields] of ownSections(host, titles)) sections.set(title, fields);
+  own.calls += ownCount;
+  statistics.commandsProcessed += ownCount;
 }
 
 /** CONFIG RESETSTAT. It resets the leaders too, whose counters are in INFO. The reply is an error if one has not answered. */

@@ -159,6 +159,12 @@ test("on a gateway, CONFIG RESETSTAT resets the counters of all shards", () => {
   const talk = world.talk(gateway, "GET {a}k", "GET {b}k");
   const misses = () => /keyspace_misses:(\d+)/.exec(talk.ask("INFO stats")[0])[1];
   expect([misses(), talk.ask("CONFIG RESETSTAT"), misses()]).toEqual(["2", ["OK"], "0"]);
+  // INFO waits for the leaders, and does not show itself.
+  const [, info] = talk.ask("CONFIG RESETSTAT", "INFO all");
+  expect(info.match(/cmdstat_[^:]+|blocked_clients:\d+/g)).toEqual([
+    "blocked_clients:0",
+    "cmdstat_config|resetstat",
+  ]);
 });
 
 test("a gateway counts and shows the commands within its clients' scripts and transactions, and no others", () => {

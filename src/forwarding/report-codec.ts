@@ -19,7 +19,10 @@ const innerWord = "inner";
 const wordsPerDenial = 4;
 
 /** The bytes of a `report` response. An older build would drop a report with the kind `database`, and gets `key` instead. */
-export function encodeReport({ denials, innerCalls, published, reads }: CallReport, rules: LevelRules): Uint8Array {
+export function encodeReport(
+  { denials, innerCalls, published, reads }: CallReport,
+  rules: LevelRules,
+): Uint8Array {
   const words = [
     ...innerCalls.flatMap(({ args, dbIndex, isOfScript }) =>
       [innerWord, String(dbIndex), isOfScript ? "1" : "0", String(args.length)].concat(args),

@@ -36,7 +36,11 @@ export class HomeCalls implements ShardLeaders {
       certainAtHome: () => certainCopies(links.home?.nodes.length ?? 0, links.home?.state?.witnessCount ?? 0),
       count: (client, shardId, { timeoutMs, wanted }, counted) => {
         const args = ["call", "wait", String(wanted), String(timeoutMs)];
-        const question = { args, client: { user: client.user }, waitMs: config.get("leader-wait-timeout") };
+        const question = {
+          args,
+          client: { dbIndex: client.dbIndex, user: client.user },
+          waitMs: config.get("leader-wait-timeout"),
+        };
         return this.ask(shardId, question, countedBy(counted));
       },
     });

@@ -36,7 +36,8 @@ import type { Disposition, Request, Requester } from "../engine/requests/request
 import type { AgreementStatus, KeyspaceStatus, NodeState, RaftStatus, StatusSource } from "./status.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { keyspaceStatusOf, raftStatusOf } from "./status-of.ts";
-import { NodeLife, type Prospect } from "./node-life.ts";
+import type { Prospect } from "./empty-node.ts";
+import { NodeLife } from "./node-life.ts";
 import { NodeMembership } from "./ports/membership.ts";
 import { NodeSnapshots } from "./ports/snapshots.ts";
 import { NodeCalls } from "./ports/calls.ts";

@@ -1,6 +1,5 @@
-// The life cycle of a node: uninitialized, joining, a member, removed. What a member does
-// is in `cluster-member.ts`, and what the rest of the server sees
-// of the cluster in `cluster-node.ts`.
+// The life cycle of a node: uninitialized, joining, a member, removed. How it becomes a member is in `empty-node.ts`, what a member does
+// in `cluster-member.ts`, and what the rest of the server sees of the cluster in `cluster-node.ts`.
 //
 //    uninitialized ──INIT──► up            (the first node)
 //         │  ▲
@@ -14,51 +13,33 @@
 // A member whose disk has been restored goes to `replacing` while it runs, or to `diverged`, from where the operator sends it there.
 // A node that leaves at its own client's request is uninitialized again, once its files are archived.
 
-import { isWitness } from "../config/witness-role.ts";
 import type { LifePort } from "../engine/ports/membership-port.ts";
+import { EmptyNode, type InitResult, type Prospect } from "./empty-node.ts";
 import { roleProblem } from "./witness/role-check.ts";
-import { witnessErrors } from "../resp/witness-errors.ts";
 import { LeaderHistory } from "./leader-history.ts";
 import { assert } from "../base/assert.ts";
 import { randomHex } from "../base/random.ts";
 import type { Address } from "../config/option.ts";
 import { hasFinalRole, type LogIndex, type NodeId, noNode } from "../raft/types.ts";
-import { errorFor, errors } from "../resp/errors.ts";
+import { errors } from "../resp/errors.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
 import type { DataDirectory, NodeFiles } from "../storage/data-directory.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
-import type { Identity } from "../storage/notes/identity.ts";
-import { bootstrapFields, type BootstrapState } from "./membership/bootstrap-state.ts";
-import { Bootstrap } from "./membership/bootstrap.ts";
+import { bootstrapFields } from "./membership/bootstrap-state.ts";
 import { ClusterMember } from "./cluster-member.ts";
-import { credentialsOf, firstSlotsOf } from "./configured.ts";
 import { DirectoryOpening } from "./directory-opening.ts";
-import { formatAddress } from "../config/parse-value.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import { ClusterClock } from "./agreement/cluster-clock.ts";
 import { copyError, runsAt } from "./membership/address-claim.ts";
-import { drawNodeId } from "./membership/administration.ts";
 import { type HistoryFault, recordHistoryFault } from "./membership/history-fault.ts";
-import { Joiner, type JoinFailure, type JoinRequest } from "./membership/join.ts";
 import { LostPlace, type PlaceTaker } from "./membership/lost-place.ts";
-import { bootstrapLevel } from "./membership/feature-level.ts";
-import { firstState } from "./membership/first-state.ts";
-import { newNodeId, placeProblem, placeRequest } from "./membership/new-node.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
 import type { Done } from "../engine/requests/request.ts";
 import { noteDamageAtWork, Replacement } from "./membership/replacement.ts";
 import type { NodeState } from "./status.ts";
 
-/** How long JOIN waits for this node to become a voter before it answers anyway. */
-const joinSettleMs = 2000;
 const leaveDelayMs = 300;
-
-/** The ids that a cluster bootstrapped by this node would have. */
-export interface Prospect {
-  readonly clusterId: string;
-  readonly nodeId: NodeId;
-}
 
 /** Lives as long as the process; a node is a member of one cluster at a time. */
 export class NodeLife implements LifePort {
@@ -69,20 +50,12 @@ export class NodeLife implements LifePort {
 
   readonly #options: ClusterNodeOptions;
   readonly #startedMs: number;
-  /** Random for each start, so that this process can recognize a connection to itself. */
-  readonly #nonce: string;
+  readonly #empty: EmptyNode;
   #opening: DirectoryOpening | null = null;
   #directory: DataDirectory | null = null;
   #member: ClusterMember | null = null;
-  #state: NodeState = "uninitialized";
-  /** Chosen at the first request. */
-  #prospect: Prospect | null = null;
-  #joiner: Joiner | null = null;
-  #bootstrap: Bootstrap | null = null;
+  #state: Exclude<NodeState, "joining"> = "uninitialized";
   #replacement: Replacement | null = null;
-  /** Answers the pending JOIN. */
-  #joined: Done | null = null;
-  #lastJoinFailure = "";
   isLeaving = false;
   /** Answers the pending request to leave; null if the process is to exit after its removal. */
   #left: Done | null = null;
@@ -92,18 +65,26 @@ export class NodeLife implements LifePort {
   constructor(options: ClusterNodeOptions) {
     this.clock = new ClusterClock(options.clock);
     this.#options = { ...options, clock: this.clock };
-    this.#nonce = randomHex(options.random, 32);
-    this.process = rulesAt(options.featureLevel).comparesMembers ? this.#nonce : "";
+    const nonce = randomHex(options.random, 32);
+    this.process = rulesAt(options.featureLevel).comparesMembers ? nonce : "";
     this.#startedMs = options.clock.monotonicMs();
+    this.#empty = new EmptyNode({
+      ...this.#options,
+      clock: this.clock,
+      nonce,
+      life: {
+        isEmpty: () => this.#state === "uninitialized",
+        directory: () => this.#directory,
+        calls: () => this.lostPlace.calls,
+        useDisk: (work) => this.#useDisk(work),
+        created: () => this.#openMember(),
+      },
+    });
     const node: PlaceTaker = {
       standing: () => this.#standing,
       clusterId: () => this.clusterId,
-      bootstrap: () => void this.#bootstrapCluster(undefined, options.firstSlots),
-      join: ({ address, clusterId, hasSameName, nodeId }, failed) => {
-        // Only ADD has the cluster check the name. It replaces the member at the same address too.
-        const replacedId = hasSameName === null ? noNode : nodeId;
-        this.#join({ addresses: [address], clusterId, replacedId, failed }, () => undefined);
-      },
+      bootstrap: () => this.#empty.bootstrapByOption(),
+      join: (call, failed) => this.#empty.takePlace(call, failed),
       leave: (done) => {
         this.#left = done;
         this.#archive();
@@ -126,7 +107,7 @@ export class NodeLife implements LifePort {
 
   /** Does not tell whether a member has loaded its data. */
   get state(): NodeState {
-    return this.#state;
+    return this.#empty.isJoining ? "joining" : this.#state;
   }
 
   get clusterId(): string {
@@ -150,13 +131,7 @@ export class NodeLife implements LifePort {
 
   /** As `RaftStatus.joinStatus`. */
   get joinStatus(): string {
-    if (this.#member !== null || this.#bootstrap?.isActive !== true) return "";
-    return (
-      this.#joiner?.reason ||
-      this.#lastJoinFailure ||
-      this.#bootstrap.waitReason ||
-      "looking for the other nodes"
-    );
+    return this.#empty.joinStatus;
   }
 
   /** Null unless the node has diverged. */
@@ -166,7 +141,7 @@ export class NodeLife implements LifePort {
 
   get #standing(): ReturnType<PlaceTaker["standing"]> {
     const member = this.#member;
-    if (member === null) return this.#state === "uninitialized" ? "empty" : "other";
+    if (member === null) return this.state === "uninitialized" ? "empty" : "other";
     const { databases, shard } = member.replica.stateMachine.keyspace;
     const isAlone = member.raft.membership.usedIds.length === 1 && (shard?.remoteShards.size ?? 0) === 0;
     if (!isAlone || member.isLoading || this.isLeaving) return "other";
@@ -227,19 +202,7 @@ export class NodeLife implements LifePort {
       this.#openMember();
       return;
     }
-    const addresses = config.get("join");
-    const joinsOthers = addresses.length > 0 || config.get("bootstrap-expect") > 0;
-    const misplaced = placeProblem(this.#options);
-    if (misplaced !== null && (config.get("init") || joinsOthers)) throw misplaced;
-    if (config.get("init")) this.lostPlace.begin();
-    else if (joinsOthers) this.#startBootstrap(addresses);
-    else if (misplaced !== null)
-      logger.warning(`No cluster yet, and this node will not create one: ${misplaced.message}`);
-    else if (isWitness(config)) logger.notice("No cluster yet: join one with RAFT.CLUSTER JOIN host:port");
-    else
-      logger.notice(
-        "No cluster yet: start one with RAFT.CLUSTER INIT, or join one with RAFT.CLUSTER JOIN host:port",
-      );
+    this.#empty.begin(() => this.lostPlace.begin());
   }
 
   /** Hands leadership to another voter if this node leads and there is one; `done` is called in any case. */
@@ -261,8 +224,7 @@ export class NodeLife implements LifePort {
   stop(): void {
     this.#opening?.cancel();
     this.lostPlace.stop();
-    this.#bootstrap?.stop();
-    this.#joiner?.cancel();
+    this.#empty.stop();
     this.#replacement?.stop();
     const member = this.#member;
     member?.stop();
@@ -275,7 +237,7 @@ export class NodeLife implements LifePort {
   #openMember(): void {
     const files = this.#directory?.files;
     assert(files !== null && files !== undefined, "a directory that belongs to a node");
-    this.#bootstrap?.stop();
+    this.#empty.stop();
     this.#options.config.markPartOfCluster();
     const { config, events } = this.#options;
     this.#forgetOptions = config.gather(() => {
@@ -328,7 +290,7 @@ export class NodeLife implements LifePort {
     if (member !== null)
       this.leaders.record(member.raft.currentTerm, member.raft.leaderId, this.#options.clock.wallMs());
     const own = member?.memberOf(member.id);
-    if (this.#joined !== null && hasFinalRole(own) && member?.raft.leaderId !== noNode) this.#answerJoin();
+    if (hasFinalRole(own) && member?.raft.leaderId !== noNode) this.#empty.answerJoin();
     this.#options.events.changed();
   }
 
@@ -380,7 +342,7 @@ export class NodeLife implements LifePort {
     config.markPartOfCluster(false);
     config.follow(new Map());
     this.#left = null;
-    this.#prospect = null;
+    this.#empty.reset();
     this.#state = "uninitialized";
     this.isLeaving = false;
     events.changed();
@@ -441,85 +403,6 @@ export class NodeLife implements LifePort {
     this.#useDisk(() => noteDamageAtWork({ ...this.#options, directory }, error, raft));
   }
 
-  // ── Becoming a member ───────────────────────────────────────────────────────────────────────────────────────────
-
-  /** As `LifePort.init`. */
-  init(
-    clusterId: string | undefined,
-    slots: readonly SlotRange[] | null = null,
-  ): { readonly clusterId: string } | { readonly error: string } {
-    if (this.#state !== "uninitialized") return { error: errors.clusterAlreadyMember };
-    if (!this.#options.config.get("voting")) return { error: errors.nonVotingBootstrap };
-    if (isWitness(this.#options.config)) return { error: witnessErrors.bootstrap };
-    const misplaced = placeProblem(this.#options);
-    if (misplaced !== null) return { error: errorFor.dataNearby(misplaced.message) };
-    return { clusterId: this.#bootstrapCluster(clusterId, slots) };
-  }
-
-  /** The ids with which this node will bootstrap a cluster unless it is given others; null once it is joining or a member. */
-  get prospect(): Prospect | null {
-    if (this.#state !== "uninitialized") return null;
-    this.#prospect ??= { clusterId: randomHex(this.#options.random, 32), nodeId: newNodeId(this.#options) };
-    return this.#prospect;
-  }
-
-  #bootstrapCluster(clusterId: string | undefined, slots?: readonly SlotRange[] | null): string {
-    const id = clusterId ?? this.#prospect?.clusterId ?? randomHex(this.#options.random, 32);
-    const nodeId = this.#prospect?.nodeId ?? newNodeId(this.#options);
-    const address = this.#options.advertised(null);
-    const bootstrapNode = { id: nodeId, ...address, voting: true };
-    const firstSlots = slots ?? firstSlotsOf(this.#options.config);
-    this.#becomeMember({ clusterId: id, nodeId, founder: bootstrapNode, address }, firstSlots);
-    this.#options.logger.notice(`Bootstrapped cluster ${id} as node ${nodeId} at ${formatAddress(address)}`);
-    return id;
-  }
-
-  join(addresses: readonly Address[], replacedId: NodeId, done: Done): void {
-    const misplaced = this.#state === "uninitialized" ? placeProblem(this.#options) : null;
-    if (misplaced !== null) return done(errorFor.dataNearby(misplaced.message));
-    const failed = ({ reason }: JoinFailure): void =>
-      this.#options.logger.warning(`Joining failed: ${reason}`);
-    this.#join({ addresses, replacedId, failed }, done);
-  }
-
-  #join(wanted: JoinRequest, done: Done): void {
-    const { addresses, failed } = wanted;
-    if (this.#state !== "uninitialized") return done(errors.clusterAlreadyMember);
-    const { config, clock, logger, network, featureLevel } = this.#options;
-    const nodeId =
-      wanted.clusterId === undefined ? newNodeId(this.#options) : drawNodeId(this.#options.random);
-    const self = this.#options.advertised(null);
-    const credentials = credentialsOf(config);
-    const timeoutMs = config.get("join-timeout");
-    this.#state = "joining";
-    const request = placeRequest(config, nodeId, self, wanted);
-    const means = { network, clock, logger, credentials, featureLevel };
-    this.#joiner = new Joiner({ ...means, request, nodeId, addresses, timeoutMs }, (result) => {
-      this.#joiner = null;
-      this.#state = "uninitialized";
-      if (result.kind === "failed") {
-        failed(result);
-        return done(errors.joinFailed);
-      }
-      logger.notice(`Joined cluster ${result.clusterId} as node ${nodeId} at ${formatAddress(self)}`);
-      this.#joined = done;
-      this.#becomeMember({ clusterId: result.clusterId, nodeId, founder: null, address: self });
-      clock.after(joinSettleMs, () => this.#answerJoin());
-    });
-  }
-
-  /**
-   * A new cluster starts at this build's feature level, unless `max-feature-level` is lower. A joining node learns the level from
-   * the leader.
-   */
-  #becomeMember(identity: Identity, slots: readonly SlotRange[] | null = null): void {
-    const level = identity.founder === null ? 1 : bootstrapLevel(this.#options);
-    this.#useDisk(() => {
-      this.#directory?.create(identity, level, firstState(identity, { ...this.#options, slots }));
-      this.#openMember();
-    });
-  }
-
   /** A disk error stops the node, because its bootstrap vote or its membership would be uncertain. */
   #useDisk(work: () => void): void {
     try {
@@ -530,70 +413,30 @@ export class NodeLife implements LifePort {
     }
   }
 
-  /** JOIN is answered when this node is a voter, or after `joinSettleMs`, because a large log takes long to copy. */
-  #answerJoin(): void {
-    const done = this.#joined;
-    this.#joined = null;
-    done?.(null);
+  // ── Becoming a member ───────────────────────────────────────────────────────────────────────────────────────────
+
+  init(clusterId: string | undefined, slots: readonly SlotRange[] | null = null): InitResult {
+    return this.#empty.init(clusterId, slots);
   }
 
-  #startBootstrap(addresses: readonly Address[]): void {
-    const { network, clock, logger, config } = this.#options;
-    this.#bootstrap = new Bootstrap({
-      network,
-      clock,
-      logger,
-      credentials: credentialsOf(config),
-      addresses,
-      expect: config.get("bootstrap-expect"),
-      self: () => this.#bootstrapState(),
-      storePromise: (bootstrapNode) => this.#useDisk(() => this.#directory?.promiseFounder(bootstrapNode)),
-      found: (offsetsMs) => {
-        if (this.#state !== "uninitialized") return;
-        this.clock.expectVoters(offsetsMs);
-        this.#bootstrapCluster(undefined, this.#options.firstSlots);
-      },
-      join: (members) => this.#joinFromBootstrap(members),
-    });
+  /** As `EmptyNode.prospect`. */
+  get prospect(): Prospect | null {
+    return this.#empty.prospect;
   }
 
-  /** Retried in every round, so each reason for a failure is logged only once. */
-  #joinFromBootstrap(members: readonly Address[]): void {
-    if (this.#state !== "uninitialized") return;
-    const failed = ({ reason }: JoinFailure): void => {
-      if (reason !== this.#lastJoinFailure) this.#options.logger.warning(`Not joined yet: ${reason}`);
-      this.#lastJoinFailure = reason;
-    };
-    // After its disk has been wiped, a node finds the id of its command line used by the member that is expected here.
-    const call = this.#lastJoinFailure.includes(errors.nodeIdUsed)
-      ? this.lostPlace.calls.fromOwnCluster
-      : null;
-    const request = { addresses: members, replacedId: noNode, failed };
-    this.#join(call === null ? request : { ...request, clusterId: call.clusterId }, () => undefined);
+  join(addresses: readonly Address[], replacedId: NodeId, done: Done): void {
+    this.#empty.join(addresses, replacedId, done);
   }
 
   bootstrapFields(): readonly string[] {
-    return bootstrapFields(this.#bootstrapState());
-  }
-
-  #bootstrapState(): BootstrapState {
-    return {
-      // A node that waits to be replaced belongs to a cluster, and must not take part in bootstrapping another.
-      member: this.#member !== null || this.#opening !== null || this.#replacement !== null,
-      isNonVoting: !this.#options.config.get("voting"),
-      isWitness: isWitness(this.#options.config),
-      address: formatAddress(this.#options.advertised(null)),
-      nonce: this.#nonce,
-      clusterName: this.#options.config.get("cluster-name"),
-      promisedTo: this.#directory?.founderPromise ?? "",
-    };
+    return bootstrapFields(this.#empty.bootstrapState);
   }
 
   meet(address: string, nonce: string): readonly string[] {
-    return this.#state === "uninitialized" ? (this.#bootstrap?.survey.introduce(address, nonce) ?? []) : [];
+    return this.#empty.meet(address, nonce);
   }
 
   promiseFounder(address: string, gaveWay: readonly string[]): boolean {
-    return this.#state === "uninitialized" && this.#bootstrap?.promise(address, gaveWay) === true;
+    return this.#empty.promiseFounder(address, gaveWay);
   }
 }

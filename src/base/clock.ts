@@ -23,7 +23,7 @@ export interface Clock {
   readonly mayStandStill?: boolean;
   /** What this thread has had of processors since its start; null or missing where nobody can tell. A look costs 10 µs. */
   processorTime?(): ProcessorTime | null;
-  /** Runs `callback` once, `delayMs` from now or later. */
+  /** Runs `callback` once, `delayMs` from now or later. A negative delay counts as 0. */
   after(delayMs: number, callback: () => void): Timer;
   /** Runs `callback` once when all input that is ready now has been handled: the end of this turn. */
   endOfTurn(callback: () => void): void;

@@ -24,7 +24,8 @@ export const systemClock: Clock = {
   processorTime: platform.cpuTime,
   after(delayMs: number, callback: () => void): Timer {
     if (delayMs > timerMsMax) return afterLong(delayMs, callback);
-    const handle = setTimeout(callback, delayMs);
+    // For a negative delay or NaN, the runtime writes a warning to standard error.
+    const handle = setTimeout(callback, delayMs > 0 ? delayMs : 0);
     return { cancel: () => clearTimeout(handle) };
   },
   // An immediate runs after every socket that was ready has been read (0.7 µs here), a microtask after each single one.

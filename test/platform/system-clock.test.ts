@@ -13,6 +13,16 @@ test("after() waits as long as it is told, be it longer than the runtime's timer
   expect(fired).toEqual([]);
 });
 
+test("after() gives the runtime no delay that makes it warn", () => {
+  const script = `
+    import { systemClock } from ${JSON.stringify(join(import.meta.dir, "../../src/platform/system-clock.ts"))};
+    for (const delayMs of [-5, -Infinity, NaN]) systemClock.after(delayMs, () => console.log("fired"));
+    systemClock.after(Infinity, () => console.log("never")).cancel();
+  `;
+  const { stdout, stderr } = Bun.spawnSync([process.execPath, "-e", script]);
+  expect([stdout.toString(), stderr.toString()]).toEqual(["fired\n".repeat(3), ""]);
+});
+
 test("monotonicMs() counts the time in which the machine sleeps", () => {
   // As if it had slept for a day, where the system lets us say so.
   const asleep = ["unshare", "--user", "--time", "--fork", "--boottime", "86400", "--"];

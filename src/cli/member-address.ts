@@ -67,7 +67,7 @@ export async function shownAddress(
 }
 
 function sharedNames(address: Address, network: Network): Promise<readonly SharedName[]> {
-  return new Promise((resolve) => findSharedNames(network, [address], resolve));
+  return new Promise((resolve) => findSharedNames(network, [address], lookupTimeoutMs, resolve));
 }
 
 function hostsOf({ host }: Address, network: Network): Promise<readonly string[]> {

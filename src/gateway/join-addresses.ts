@@ -133,7 +133,7 @@ export class JoinAddresses {
     const { clock, config, network } = this.#options;
     if (clock.monotonicMs() >= this.#resolveAtMs) {
       this.#resolveAtMs = Infinity;
-      findSharedNames(network, config.get("join"), (names) => {
+      findSharedNames(network, config.get("join"), config.get("connection-timeout"), (names) => {
         this.#further = addressesOf(names);
         this.#resolveAtMs = clock.monotonicMs() + resolveIntervalMs;
       });

@@ -154,6 +154,7 @@ export class EmptyNode {
   #startBootstrap(addresses: readonly Address[]): void {
     const { network, clock, logger, config, life } = this.#options;
     this.#bootstrap = new Bootstrap({
+      config,
       network,
       clock,
       logger,
@@ -239,7 +240,7 @@ export class EmptyNode {
     const timeoutMs = config.get("join-timeout");
     this.#isJoining = true;
     const request = placeRequest(config, nodeId, self, wanted);
-    const means = { network, clock, logger, credentials, featureLevel };
+    const means = { config, network, clock, logger, credentials, featureLevel };
     this.#joiner = new Joiner({ ...means, request, nodeId, addresses, timeoutMs }, (result) => {
       this.#joiner = null;
       this.#isJoining = false;

@@ -15,8 +15,8 @@ export class ScriptedNetwork {
   /** `n1: PING`, in the order in which the commands came. */
   readonly heard: string[] = [];
 
-  /** A node called `host` that answers by `script`. */
-  listen(host: string, script: Script): void {
+  /** A node called `host` that answers by `script`, after `delayMs`. */
+  listen(host: string, script: Script, delayMs = 0): void {
     this.network.switchOn(host);
     this.network.listen(plainStation(host), (end) => {
       const parser = new StringRequestParser({ maxBulkBytes: 1024 * 1024 }, true);
@@ -27,7 +27,9 @@ export class ScriptedNetwork {
             this.heard.push(`${host}: ${args.join(" ")}`);
             const answer = script(args.join(" "));
             if (answer === "close") end.end();
-            else if (answer !== null) end.write(Buffer.from(answer, "latin1"));
+            else if (answer === null) continue;
+            else if (delayMs === 0) end.write(Buffer.from(answer, "latin1"));
+            else this.time.after(delayMs, () => end.write(Buffer.from(answer, "latin1")));
           }
         },
         drain: () => undefined,

@@ -8,15 +8,18 @@
 //   a load balancer    many further connections must lead to no new node. If some fail, so few may that no other group can pass this test too
 
 import type { Logger } from "../../base/logger.ts";
+import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { RemoteAnswer } from "../requests/resp-client.ts";
 import { type BootstrapState, bootstrapStateOf } from "./bootstrap-state.ts";
+import { callTimeoutMsOf } from "./call-timeouts.ts";
 import { addressesOf, findSharedNames, type SharedName } from "./join-addresses.ts";
 
 export interface SurveyOptions {
+  readonly config: Config;
   readonly network: Network;
   readonly logger: Logger;
   readonly addresses: readonly Address[];
@@ -60,8 +63,8 @@ export class BootstrapSurvey {
 
   /** Asks every address once. */
   run(done: (found: readonly SeenNode[]) => void): void {
-    const { addresses, network } = this.#options;
-    findSharedNames(network, addresses, (names) => {
+    const { addresses, config, network } = this.#options;
+    findSharedNames(network, addresses, callTimeoutMsOf(config), (names) => {
       this.#names = names;
       const listed = [...addresses, ...addressesOf(names)];
       this.#askListedAndKnown(listed, (found) => {

@@ -14,6 +14,7 @@
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
+import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { replyOf } from "../requests/node-call.ts";
@@ -23,8 +24,10 @@ import type { Network } from "../../peer/connection.ts";
 import { callRemote } from "../requests/remote-call.ts";
 import type { RemoteAnswer } from "../requests/resp-client.ts";
 import type { Credentials } from "../../peer/hello.ts";
+import { callTimeoutMsOf } from "./call-timeouts.ts";
 
 export interface BootstrapOptions {
+  readonly config: Config;
   readonly network: Network;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -41,7 +44,6 @@ export interface BootstrapOptions {
 }
 
 const roundPauseMs = 200;
-const callTimeoutMs = 1000;
 
 /** Looks for a cluster to join, or founds it, in rounds until `stop` is called. */
 export class Bootstrap {
@@ -203,7 +205,8 @@ export class Bootstrap {
   #call(address: Address, args: readonly string[], done: (answer: RemoteAnswer) => void): void {
     const { network, clock, credentials } = this.#options;
     const { host, port } = address;
-    callRemote({ network, clock, credentials, args, host, port, timeoutMs: callTimeoutMs }, (answer) => {
+    const timeoutMs = callTimeoutMsOf(this.#options.config);
+    callRemote({ network, clock, credentials, args, host, port, timeoutMs }, (answer) => {
       if (!this.#stopped) done(answer);
     });
   }

@@ -12,19 +12,18 @@ export interface SharedName {
   readonly families: readonly (readonly Address[])[];
 }
 
-const lookupTimeoutMs = 1000;
-
 /** Resolves the names among `addresses`, without a cache. `done` is called once, and before this returns if there are none. */
 export function findSharedNames(
   network: Network,
   addresses: readonly Address[],
+  timeoutMs: number,
   done: (names: readonly SharedName[]) => void,
 ): void {
   const names = addresses.filter(({ host }) => !isIpAddress(host));
   if (network.resolve === undefined || names.length === 0) return done([]);
   const found: SharedName[] = [];
   for (const name of names)
-    network.resolve(name.host, lookupTimeoutMs, (hosts) => {
+    network.resolve(name.host, timeoutMs, (hosts) => {
       const all = [...new Set(hosts)].map((host) => ({ host, port: name.port }));
       const families = [false, true].map((isV6) => all.filter(({ host }) => host.includes(":") === isV6));
       found.push({ name, families: families.filter(({ length }) => length > 1) });

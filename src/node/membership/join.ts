@@ -6,8 +6,10 @@ import type { Clock } from "../../base/clock.ts";
 import { ruleLevels } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
 import { memberRolesLevel } from "../../base/version.ts";
+import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { callTimeoutMsOf, changeTimeoutMsOf, closeNoticeMsOf } from "./call-timeouts.ts";
 import { addressesOf, findSharedNames } from "./join-addresses.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { NodeId } from "../../raft/types.ts";
@@ -18,6 +20,7 @@ import type { RemoteAnswer } from "../requests/resp-client.ts";
 import type { Credentials } from "../../peer/hello.ts";
 
 export interface JoinOptions {
+  readonly config: Config;
   readonly network: Network;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -47,11 +50,8 @@ export type JoinResult =
       readonly refusals: readonly string[];
     };
 
-const callTimeoutMs = 5000;
 const retryMs = 100;
 const redirectsMax = 5;
-/** How long the leader may take to notice that its connection to a member has ended. */
-const closeNoticeMs = 1000;
 /** How nodes of feature level 1 answer who tells its own. */
 const levelUnknown = errorFor.wrongArity("raft.node");
 
@@ -106,9 +106,9 @@ export class Joiner {
 
   #askNext(): void {
     if (this.#cancelled) return;
-    const { addresses, clock, network } = this.#options;
+    const { addresses, clock, config, network } = this.#options;
     if (this.#next === addresses.length && this.#further === null)
-      return findSharedNames(network, addresses, (names) => {
+      return findSharedNames(network, addresses, callTimeoutMsOf(config), (names) => {
         this.#further = addressesOf(names);
         this.#askNext();
       });
@@ -146,7 +146,8 @@ export class Joiner {
 
   #call({ host, port }: Address, args: readonly string[], done: (answer: RemoteAnswer) => void): void {
     const { network, clock, credentials } = this.#options;
-    callRemote({ network, clock, credentials, args, host, port, timeoutMs: callTimeoutMs }, (answer) => {
+    const timeoutMs = changeTimeoutMsOf(this.#options.config);
+    callRemote({ network, clock, credentials, args, host, port, timeoutMs }, (answer) => {
       if (!this.#cancelled) done(answer);
     });
   }
@@ -182,7 +183,7 @@ export class Joiner {
     if (!addressInUseForm.test(error)) return false;
     const nowMs = this.#options.clock.monotonicMs();
     this.#addressInUseSinceMs ??= nowMs;
-    return nowMs - this.#addressInUseSinceMs < closeNoticeMs;
+    return nowMs - this.#addressInUseSinceMs < closeNoticeMsOf(this.#options.config);
   }
 
   /** Elections and other changes are over by the next pass: what is not is worth a line. */

@@ -151,6 +151,7 @@ export class Replacement {
     let leader: Address | null = null;
     this.#joiner = new Joiner(
       {
+        config,
         network,
         clock,
         logger,

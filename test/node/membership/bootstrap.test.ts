@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { bootstrapFields, type BootstrapState } from "../../../src/node/membership/bootstrap-state.ts";
 import { Bootstrap } from "../../../src/node/membership/bootstrap.ts";
+import { Config } from "../../../src/config/config.ts";
 import { plainStation } from "../../sim/world/virtual-network.ts";
 import { VirtualClock } from "../../sim/world/virtual-time.ts";
 import { bulk, ok, ScriptedNetwork } from "../scripted-node.ts";
@@ -9,6 +10,7 @@ import { silentLogger } from "../../support/silent-logger.ts";
 /** A node that looks for its cluster, and what comes of it. */
 class Looking {
   readonly world = new ScriptedNetwork();
+  readonly config = new Config();
   readonly events: string[] = [];
   readonly logged: string[] = [];
   readonly bootstrap: Bootstrap;
@@ -18,6 +20,7 @@ class Looking {
     const station = plainStation(address);
     this.state = { member: false, address, nonce: `nonce of ${address}`, clusterName: "", promisedTo };
     this.bootstrap = new Bootstrap({
+      config: this.config,
       network: this.world.network.of(station),
       clock: new VirtualClock(this.world.time, station),
       logger: {
@@ -38,7 +41,7 @@ class Looking {
   }
 
   /** Another node; `promises` is its answer to PROMISE. */
-  node(host: string, state: Partial<BootstrapState> = {}, promises: string | null = ok): void {
+  node(host: string, state: Partial<BootstrapState> = {}, promises: string | null = ok, delayMs = 0): void {
     const full = {
       member: false,
       address: `${host}:6379`,
@@ -46,8 +49,10 @@ class Looking {
       clusterName: "",
       promisedTo: "",
     };
-    this.world.listen(host, (line) =>
-      line.endsWith("STATE") ? stateReply({ ...full, ...state }) : promises,
+    this.world.listen(
+      host,
+      (line) => (line.endsWith("STATE") ? stateReply({ ...full, ...state }) : promises),
+      delayMs,
     );
   }
 
@@ -62,6 +67,19 @@ function stateReply(state: BootstrapState): string {
 }
 
 describe("Bootstrap", () => {
+  test.each(["connection-timeout", "response-timeout", "election-timeout"] as const)(
+    "waits for a slow node as long as %s allows",
+    (name) => {
+      const looking = new Looking("n1:6379", 2, ["n2"]);
+      looking.node("n2", {}, ok, 8000);
+      looking.world.run(30_000);
+      expect(looking.events).toEqual([]);
+      looking.config.load(name, "10000", { kind: "flag", detail: "test" });
+      looking.world.run(30_000);
+      expect(looking.events).toEqual(["founds"]);
+    },
+  );
+
   test.each([
     [
       { address: "n1:6379" },

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { Joiner, type JoinResult } from "../../../src/node/membership/join.ts";
+import { Config } from "../../../src/config/config.ts";
 import { errorFor } from "../../../src/resp/errors.ts";
 import { plainStation } from "../../sim/world/virtual-network.ts";
 import { VirtualClock } from "../../sim/world/virtual-time.ts";
@@ -14,10 +15,15 @@ function join(
   world: ScriptedNetwork,
   ...hosts: readonly string[]
 ): { results: JoinResult[]; joiner: Joiner } {
+  return joinWith(new Config(), world, hosts);
+}
+
+function joinWith(config: Config, world: ScriptedNetwork, hosts: readonly string[]): ReturnType<typeof join> {
   const station = plainStation("n5");
   const results: JoinResult[] = [];
   const joiner = new Joiner(
     {
+      config,
       network: world.network.of(station),
       clock: new VirtualClock(world.time, station),
       logger: silentLogger,
@@ -38,6 +44,19 @@ const request = "RAFT.NODE ADD 5 n5:6379 lab";
 const ask = `${request} 7`;
 
 describe("Joiner", () => {
+  test.each([
+    ["1000", "failed"],
+    ["5000", "added"],
+  ])("with election-timeout %s and a leader that takes 12 seconds, the join has %s", (text, kind) => {
+    const world = new ScriptedNetwork();
+    world.listen("n1", () => added, 12_000);
+    const config = new Config();
+    config.load("election-timeout", text, { kind: "flag", detail: "test" });
+    const { results } = joinWith(config, world, ["n1"]);
+    world.run(20_000);
+    expect(results).toMatchObject([{ kind }]);
+  });
+
   test("does not advise to remove a running member whose address this node announces", () => {
     const world = new ScriptedNetwork();
     const refusal = errorFor.addressInUse(3);

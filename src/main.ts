@@ -37,7 +37,15 @@ import { serveSeveral } from "./host/serve-several.ts";
 import { systemRandom } from "./platform/system-random.ts";
 import { platform } from "./platform/platform.ts";
 import { serve } from "./serve.ts";
-import { supervisorOf } from "./server/supervision.ts";
+import type { ServeOptions } from "./server-process.ts";
+import { isLasting, lastingExitStatus } from "./server/start-failure.ts";
+import {
+  notifySystemd,
+  statusLine,
+  type Supervisor,
+  supervisorByFlag,
+  supervisorOf,
+} from "./server/supervision.ts";
 import { SystemDisk } from "./storage/disk/system-disk.ts";
 import { useDefaultTier } from "./cli/subcommand-tier.ts";
 
@@ -163,7 +171,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
     readUsers: firstUsers,
   };
   const parse = (): Invocation => parseArguments(host === null ? argv : argv.slice(2), surroundings);
-  const invocation = parse();
+  const invocation = orFailedStart(parse, host === null ? supervisorByFlag(argv, env) : "host", null);
   switch (invocation.kind) {
     case "version":
       console.log(`vlot ${vlotVersion} (${vlotCommit})`);
@@ -176,32 +184,56 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
     case "subcommand":
       return runSubcommand(invocation.name, invocation.args, env);
     case "serve": {
+      const { config } = invocation;
       const loadAgain = (): Config => (parse() as typeof invocation).config;
-      if (host !== null) {
-        // The file is that of all nodes on this machine: what one of them would write to it is not true of the others.
-        const own = { configFile: null, supervisor: "host", host, listening: null, loadAgain } as const;
-        const start = invocation.config.get("role") === "gateway" ? serveGateway : serve;
-        return start({ ...invocation, ...own, rootDirectory: rootOf(invocation.config.get("dir")) });
-      }
-      const supervisor = supervisorOf(invocation.config.get("supervised"), env);
-      const isDaemon = invocation.config.get("daemonize") && supervisor === null;
+      const supervisor = host === null ? supervisorOf(config.get("supervised"), env) : "host";
+      const isDaemon = config.get("daemonize") && supervisor === null;
       if (isDaemon && !isInBackground()) process.exit(await runInBackground(argv));
       const listening = isDaemon ? releaseStarter : null;
-      const { config } = invocation;
-      const own = { supervisor, listening, loadAgain, host: null, rootDirectory: config.get("dir") };
-      if (config.get("role") === "gateway") return serveGateway({ ...invocation, ...own });
-      if (needsHost(config, new SystemDisk()))
-        return serveSeveral({ argv, config, loadAgain, supervisor, listening, command: selfCommand });
-      removeMarksBeyond(config.get("dir"), 1);
-      serve({ ...invocation, ...own });
+      const rootDirectory = host === null ? config.get("dir") : rootOf(config.get("dir"));
+      // The file is that of all nodes on this machine: what one of them would write to it is not true of the others.
+      const configFile = host === null ? invocation.configFile : null;
+      const options = { ...invocation, configFile, supervisor, listening, loadAgain, host, rootDirectory };
+      orFailedStart(() => start(argv, options), supervisor, rootDirectory);
     }
   }
+}
+
+function start(argv: readonly string[], options: ServeOptions): void {
+  const { config, host } = options;
+  if (config.get("role") === "gateway") return serveGateway(options);
+  if (host !== null) return serve(options);
+  if (needsHost(config, new SystemDisk())) return serveSeveral({ ...options, argv, command: selfCommand });
+  removeMarksBeyond(config.get("dir"), 1);
+  serve(options);
+}
+
+/** The result of `step`. After a ConfigError the process exits, and its supervisor learns why. `directory` is as in `isLasting`. */
+function orFailedStart<Result>(
+  step: () => Result,
+  supervisor: Supervisor | null,
+  directory: string | null,
+): Result {
+  try {
+    return step();
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const { code, exitStatus, message } = error;
+    if (supervisor === "systemd") notifySystemd(statusLine(message));
+    // That code is the configuration file's, without which the service has not been set up.
+    const needsOperator = code === "UNREADABLE_FILE" || isLasting(error, directory);
+    return exitWith(message, needsOperator ? lastingExitStatus(exitStatus, supervisor) : exitStatus);
+  }
+}
+
+function exitWith(message: string, status: number): never {
+  for (const line of message.split("\n")) console.error(`vlot: ${line}`);
+  process.exit(status);
 }
 
 try {
   await main(withHelpAsFlag(process.argv.slice(2)), process.env);
 } catch (error) {
   if (!(error instanceof ConfigError)) throw error;
-  for (const line of error.message.split("\n")) console.error(`vlot: ${line}`);
-  process.exit(error.exitStatus);
+  exitWith(error.message, error.exitStatus);
 }

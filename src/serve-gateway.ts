@@ -17,7 +17,10 @@ export function serveGateway(options: ServeOptions): void {
     shutdown: serving.shutdown,
     commands: serving.commands,
     // It counts as started without a cluster, so that an outage does not keep its application from starting.
-    status: () => ({ serves: true, text: `The gateway is ${readinessOf(serving.gateway).text}` }),
+    status: () => {
+      const { isWell, text } = readinessOf(serving.gateway);
+      return { serves: true, text: `The gateway is ${text}`, isChanging: !isWell };
+    },
     openWebPort: () => openPort(shell, serving, config),
   }));
   const serving: ServingGateway = new ServingGateway({

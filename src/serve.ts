@@ -30,7 +30,8 @@ import { fillRandom } from "./platform/system-random.ts";
 import { type ServeOptions, ServerProcess } from "./server-process.ts";
 import { InnerNetwork } from "./server/client/inner-network.ts";
 import { LargestKeys } from "./server/metrics/largest-keys.ts";
-import { supervisedStatusOf } from "./server/supervision.ts";
+import { supervisedStatusOf } from "./server/supervised-status.ts";
+import type { SupervisedStatus } from "./server/supervision.ts";
 import { ServingNode } from "./serving-node.ts";
 import { nodeName } from "./storage/data-directory.ts";
 import { deletionBehind } from "./storage/disk/deleted-file.ts";
@@ -70,7 +71,7 @@ class NodeProcess {
       server: this.#serving.server,
       shutdown: this.#serving.shutdown,
       commands: this.#commands,
-      status: () => supervisedStatusOf(this.#serving.node.raftStatus()),
+      status: () => this.#supervisedStatus(),
       openWebPort: () => this.#openWebPort(),
       broken: (error) => this.#endIfDeleted(error),
     }));
@@ -88,11 +89,19 @@ class NodeProcess {
       logger.notice(`Removed ${folder}, the temporary folder of a vlot command that was killed`);
     this.#process.listen();
     this.#serving.node.life.start((error) => (error === null ? this.#started() : this.#failToStart(error)));
+    // Opening a long log can take longer than systemd's timeout. A host extends that itself.
+    if (this.#options.supervisor === "systemd") this.#process.supervision.begin();
+  }
+
+  #supervisedStatus(): SupervisedStatus {
+    const { node } = this.#serving;
+    const isReadingFiles = node.life.opening !== null || node.life.member?.isReplaying === true;
+    return supervisedStatusOf({ ...node.raftStatus(), isReadingFiles }, this.#config);
   }
 
   #failToStart(error: Error): never {
     const message = explainedMessage(error, this.#options.rootDirectory);
-    return this.#process.failToStart(message, isWrongPath(error) ? startExitStatus : statusOf(error));
+    return this.#process.failToStart(error, message, isWrongPath(error) ? startExitStatus : statusOf(error));
   }
 
   #started(): void {
@@ -165,11 +174,14 @@ class NodeProcess {
 
   #endFailed(error: Error): never {
     this.#endIfDeleted(error);
-    this.#logger.warning(`Exiting immediately: ${explainedMessage(error, this.#options.rootDirectory)}`);
+    const message = explainedMessage(error, this.#options.rootDirectory);
+    this.#logger.warning(`Exiting immediately: ${message}`);
     if (error instanceof CommandFailure) this.#process.logStacks(error.cause);
     // Supervisors do not restart a node after the status for corrupt files.
     const isRepairable = isDamage(error) && this.#serving.node.life.isRepairedByRestart;
-    return this.#process.exit(isRepairable ? diskExitStatus : statusOf(error));
+    // The message of a failed command names its key.
+    const reason = error instanceof CommandFailure ? "Failed to apply a command; see the log" : message;
+    return this.#process.exit(isRepairable ? diskExitStatus : statusOf(error), reason);
   }
 
   /** Any disk operation may be the first to meet a deleted data directory, and its own error would not tell the operator what to do. */
@@ -180,7 +192,7 @@ class NodeProcess {
     if (deletion === null) return;
     if (deletion !== error) this.#logger.warning(`A disk operation has failed: ${error.message}`);
     this.#logger.warning(`Exiting immediately: ${deletion.message}`);
-    this.#process.exit(diskExitStatus);
+    this.#process.exit(diskExitStatus, deletion.message);
   }
 
   #makeHeartbeats(): HeartbeatThread {
@@ -226,6 +238,6 @@ function archiveOf(config: Config): Archive | undefined {
     return openArchive(archiveSettingsOf(config, process.env), fillRandom);
   } catch (error) {
     if (!(error instanceof ArchiveError || error instanceof StoreError)) throw error;
-    throw new ConfigError("BAD_FILE", error.message, startExitStatus);
+    throw new ConfigError("BAD_FILE", error.message, startExitStatus, error);
   }
 }

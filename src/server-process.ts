@@ -23,7 +23,9 @@ import { clientsFor, openFilesMax } from "./server/open-files.ts";
 import { PidFile, pidFilePath } from "./server/pid-file.ts";
 import type { Server } from "./server/server.ts";
 import { handleSignals, type Shutdown } from "./server/shutdown.ts";
+import { isLasting, lastingExitStatus } from "./server/start-failure.ts";
 import {
+  notifySystemd,
   type SupervisedStatus,
   Supervision,
   type Supervisor,
@@ -112,8 +114,7 @@ export class ServerProcess {
       clock: this.#clock,
       logger: this.logger,
       status: () => served().status(),
-      notify:
-        options.host?.notify ?? ((text) => platform.sendDatagram(process.env["NOTIFY_SOCKET"] ?? "", text)),
+      notify: options.host?.notify ?? notifySystemd,
       pause: () => process.kill(process.pid, "SIGSTOP"),
     });
   }
@@ -173,15 +174,17 @@ export class ServerProcess {
       this.#openApi();
     } catch (error) {
       if (!(error instanceof ListenError)) throw error;
-      this.failToStart(error.message, startExitStatus);
+      this.failToStart(error, error.message, startExitStatus);
     }
   }
 
-  failToStart(message: string, status: number): never {
+  failToStart(error: Error, message: string, status: number): never {
+    const { rootDirectory, supervisor } = this.#options;
     this.logger.warning(message);
     if (this.#config.get("logfile") !== "" || this.#options.listening !== null)
       LineOutput.over(standardError).write(`vlot: ${message}\n`);
-    process.exit(status);
+    this.supervision.end(message);
+    process.exit(isLasting(error, rootDirectory) ? lastingExitStatus(status, supervisor) : status);
   }
 
   /** Tells the log, the starter and the supervisor that the process serves. `rest` ends the line in the log. */
@@ -279,7 +282,7 @@ export class ServerProcess {
   readonly #endBroken = (error: unknown): never => {
     this.logStacks(error);
     this.#served().broken?.(error);
-    return this.exit(brokenExitStatus);
+    return this.exit(brokenExitStatus, "Unexpected error; see the log");
   };
 
   logStacks(error: unknown): void {
@@ -294,8 +297,9 @@ export class ServerProcess {
     this.#api.stop(() => this.exit(okExitStatus));
   }
 
-  exit(status: number): never {
-    this.supervision.end();
+  /** `failure` is as in `Supervision.end`. */
+  exit(status: number, failure: string | null = null): never {
+    this.supervision.end(failure);
     this.#pidFile.remove();
     process.exit(status);
   }
@@ -307,6 +311,6 @@ function openSecurity(options: SecurityOptions): Security {
     return new Security(options);
   } catch (error) {
     if (!(error instanceof CertificateError)) throw error;
-    throw new ConfigError("BAD_FILE", error.message, startExitStatus);
+    throw new ConfigError("BAD_FILE", error.message, startExitStatus, error);
   }
 }

@@ -16,8 +16,8 @@ export class ArchiveError extends Error {
   override readonly name = "ArchiveError";
   readonly code: ArchiveErrorCode;
 
-  constructor(code: ArchiveErrorCode, message: string) {
-    super(message);
+  constructor(code: ArchiveErrorCode, message: string, options?: ErrorOptions) {
+    super(message, options);
     this.code = code;
   }
 }

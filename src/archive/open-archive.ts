@@ -48,7 +48,9 @@ function keysIn(path: string): KeyRing {
   try {
     text = readFileSync(path, "latin1");
   } catch (error) {
-    throw new ArchiveError("WRONG_KEY", `cannot read the archive's key file: ${messageOf(error)}`);
+    throw new ArchiveError("WRONG_KEY", `cannot read the archive's key file: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
   return parseKeyRing(text, path);
 }

@@ -33,8 +33,8 @@ export class ConfigError extends Error {
   /** The status to exit with. */
   readonly exitStatus: number;
 
-  constructor(code: ConfigErrorCode, message: string, exitStatus: number) {
-    super(message);
+  constructor(code: ConfigErrorCode, message: string, exitStatus: number, cause?: unknown) {
+    super(message, cause === undefined ? {} : { cause });
     this.code = code;
     this.exitStatus = exitStatus;
   }
@@ -48,5 +48,10 @@ export function usageError(message: string, code: ConfigErrorCode = "BAD_ARGUMEN
 /** One error for several, of which there is at least one: it is of the first one's kind. */
 export function combined(errors: readonly [ConfigError, ...ConfigError[]]): ConfigError {
   const [{ code, exitStatus }] = errors;
-  return new ConfigError(code, errors.map(({ message }) => message).join("\n"), exitStatus);
+  return new ConfigError(
+    code,
+    errors.map(({ message }) => message).join("\n"),
+    exitStatus,
+    new AggregateError(errors),
+  );
 }

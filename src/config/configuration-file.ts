@@ -53,8 +53,9 @@ export function lineError(
   code: "BAD_FILE" | "BAD_VALUE" | "UNKNOWN_DIRECTIVE",
   at: { readonly path: string; readonly line: number },
   what: string,
+  cause?: unknown,
 ): ConfigError {
-  return new ConfigError(code, `${at.path}, line ${at.line}: ${what}`, startExitStatus);
+  return new ConfigError(code, `${at.path}, line ${at.line}: ${what}`, startExitStatus, cause);
 }
 
 class Reading implements ConfigurationText {
@@ -106,7 +107,7 @@ class Reading implements ConfigurationText {
         this.read(next, depth + 1);
       } catch (error) {
         if (!(error instanceof ConfigError) || error.code !== "UNREADABLE_FILE") throw error;
-        this.problems.push(lineError("BAD_FILE", at, error.message));
+        this.problems.push(lineError("BAD_FILE", at, error.message, error.cause));
       }
     }
   }
@@ -146,10 +147,10 @@ function textOf(path: string, files: ConfigurationFiles): string {
   try {
     return files.read(path);
   } catch (cause) {
-    throw unreadable(`cannot read the configuration file '${path}': ${messageOf(cause)}`);
+    throw unreadable(`cannot read the configuration file '${path}': ${messageOf(cause)}`, cause);
   }
 }
 
-function unreadable(what: string): ConfigError {
-  return new ConfigError("UNREADABLE_FILE", what, startExitStatus);
+function unreadable(what: string, cause?: unknown): ConfigError {
+  return new ConfigError("UNREADABLE_FILE", what, startExitStatus, cause);
 }

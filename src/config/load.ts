@@ -287,7 +287,9 @@ class Loader {
       levelMax: this.config.get("max-feature-level") || featureLevel,
     });
     const problems = [...this.#users.problems, ...("problems" in result ? result.problems : [])];
-    this.#problems.push(...problems.map((what) => new ConfigError("BAD_VALUE", what, startExitStatus)));
+    this.#problems.push(
+      ...problems.map((what) => new ConfigError("BAD_VALUE", what, startExitStatus, this.#users.readFailure)),
+    );
     if (!("problems" in result)) this.config.firstUsers = result;
   }
 

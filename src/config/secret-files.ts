@@ -63,7 +63,7 @@ export function readSecretFile(path: string, place: string, files: Configuration
   try {
     text = files.read(path, readBytesMax);
   } catch (cause) {
-    throw badFile(place, `cannot read the secret from '${path}': ${messageOf(cause)}`);
+    throw badFile(place, `cannot read the secret from '${path}': ${messageOf(cause)}`, cause);
   }
   const secret = withoutMark(text).replace(/\r?\n$/, "");
   const problem = problemOfSecret(secret);
@@ -98,6 +98,6 @@ function placeOf(name: OptionName, { kind, detail }: Origin): string {
   return kind === "file" ? `${name} at ${detail}` : detail;
 }
 
-function badFile(place: string, what: string): ConfigError {
-  return new ConfigError("BAD_FILE", `${place}: ${what}`, startExitStatus);
+function badFile(place: string, what: string, cause?: unknown): ConfigError {
+  return new ConfigError("BAD_FILE", `${place}: ${what}`, startExitStatus, cause);
 }

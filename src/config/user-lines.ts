@@ -69,6 +69,8 @@ interface Said {
 /** Collects the directives about users, in the order in which they apply. */
 export class UserLines {
   readonly problems: string[] = [];
+  /** Why the aclfile could not be read; undefined if it could. */
+  readFailure: unknown;
   readonly #users: DeclaredUser[] = [];
   readonly #renamed: RenamedCommand[] = [];
   #file: { readonly place: Place; readonly path: string } | null = null;
@@ -121,6 +123,7 @@ export class UserLines {
     try {
       return this.#usersIn(found, files.read(found));
     } catch (cause) {
+      this.readFailure = cause;
       this.problems.push(
         `${place}: cannot read the aclfile '${found}', so its users and permissions are unknown: ${messageOf(cause)}`,
       );

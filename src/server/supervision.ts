@@ -1,13 +1,12 @@
-// Notifies the process's supervisor. systemd (Type=notify) gets the node's status and its readiness; upstart (`expect stop`) gets
-// only the readiness. A node is ready when it has loaded its data and knows its leader, or when it belongs to no cluster yet, so
-// that clients can bootstrap one or make it join.
+// Notifies the process's supervisor. systemd (Type=notify) gets the process's status and its readiness; upstart (`expect stop`) gets
+// only the readiness. supervised-status.ts says when a node is ready.
 //
-// That can take long, if other nodes are down or the data are large. systemd would stop the service after its timeout, so the node
-// keeps extending the timeout.
+// That can take long if the data are large. systemd would stop the service after its timeout, so the node keeps extending the timeout.
+// But the machine's boot waits too. So a node that has waited for other nodes in vain reports its readiness, and its status says the rest.
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
-import type { RaftStatus } from "../node/status.ts";
+import { platform } from "../platform/platform.ts";
 
 /** `host`: the process that runs this node beside others (host/host.ts), which gets the same notifications as systemd. */
 export type Supervisor = "systemd" | "upstart" | "host";
@@ -30,6 +29,15 @@ export function supervisorOf(
   return named.find(isThere) ?? null;
 }
 
+/** As `supervisorOf`, when the options cannot be loaded: by the flag `--supervised` alone, which the units give. */
+export function supervisorByFlag(argv: readonly string[], env: Environment): Supervisor | null {
+  return /(?:^| )--supervised[ =](?:systemd|auto)(?: |$)/.test(argv.join(" "))
+    ? supervisorOf("systemd", env)
+    : null;
+}
+
+/** systemd ignores a notification of more than 4096 bytes, and a character has up to three. */
+const statusLengthMax = 1000;
 const pollIntervalMs = 100;
 /** The extension of systemd's timeout that is requested each time. */
 const timeoutMs = 60_000;
@@ -38,6 +46,10 @@ const timeoutMs = 60_000;
 export interface SupervisedStatus {
   readonly serves: boolean;
   readonly text: string;
+  /** The text may change without a call of `changed`. That is assumed while the process does not serve. */
+  readonly isChanging?: boolean;
+  /** Set while the process waits for other nodes. It counts as started once `progress` has stayed the same for `limitMs`. */
+  readonly wait?: { readonly progress: number; readonly limitMs: number };
 }
 
 export interface SupervisionOptions {
@@ -56,7 +68,10 @@ export class Supervision {
   readonly #options: SupervisionOptions;
   /** The node is ready and the supervisor knows it, so polling has stopped. */
   #isIdle = false;
+  #hasBegun = false;
   #isReady = false;
+  /** The last `wait.progress`, and since when it has had that value. */
+  #stall: { readonly progress: number; readonly sinceMs: number } | null = null;
   #told = "";
   #timeoutAtMs = 0;
 
@@ -64,9 +79,11 @@ export class Supervision {
     this.#options = options;
   }
 
-  /** To be called when the node listens. */
+  /** To be called when the node listens. Further calls do nothing. */
   begin(): void {
-    if (this.#options.supervisor !== null) this.#poll();
+    if (this.#options.supervisor === null || this.#hasBegun) return;
+    this.#hasBegun = true;
+    this.#poll();
   }
 
   /** To be called when the node's place in the cluster may have changed. */
@@ -74,30 +91,40 @@ export class Supervision {
     if (this.#isIdle) this.#poll();
   }
 
-  /** To be called before the process ends. */
-  end(): void {
-    if (this.#options.supervisor === "systemd") this.#options.notify("STOPPING=1\n");
+  /** To be called before the process ends. `failure` says why it has to, and stays in `systemctl status`; null for a normal exit. */
+  end(failure: string | null): void {
+    if (this.#options.supervisor !== "systemd") return;
+    this.#options.notify(failure === null ? "STOPPING=1\n" : statusLine(failure));
   }
 
   /** Polls until the node is ready, because not every step towards that raises an event. */
   #poll(): void {
     const { clock, logger, supervisor, pause } = this.#options;
     const status = this.#options.status();
-    const { serves } = status;
-    const isTold = supervisor === "upstart" || this.#tell(status);
-    this.#isIdle = serves && isTold;
+    const isStarted = status.serves || this.#hasWaitedInVain(status);
+    const isTold = supervisor === "upstart" || this.#tell(status.text, isStarted);
+    this.#isIdle = status.serves && status.isChanging !== true && isTold;
     if (!this.#isIdle) clock.after(pollIntervalMs, () => this.#poll());
-    if (this.#isReady || !this.#isIdle) return;
+    if (this.#isReady || !isStarted || !isTold) return;
     this.#isReady = true;
-    if (supervisor !== "host") logger.notice(`Notified ${supervisor} that the server is ready`);
+    const what = status.serves ? "is ready" : `has started, although it does not serve yet. ${status.text}`;
+    if (supervisor !== "host") logger.notice(`Notified ${supervisor} that the server ${what}`);
     if (supervisor === "upstart") pause();
   }
 
+  #hasWaitedInVain({ wait }: SupervisedStatus): boolean {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (wait === undefined) this.#stall = null;
+    else if (wait.progress === this.#stall?.progress) return nowMs - this.#stall.sinceMs >= wait.limitMs;
+    else this.#stall = { progress: wait.progress, sinceMs: nowMs };
+    return false;
+  }
+
   /** Sends systemd any change of status; false if sending failed. */
-  #tell({ serves, text: state }: SupervisedStatus): boolean {
-    const fields = this.#isReady ? [] : serves ? ["READY=1"] : this.#extension();
+  #tell(state: string, isStarted: boolean): boolean {
+    const fields = this.#isReady ? [] : isStarted ? ["READY=1"] : this.#extension();
     if (fields.length === 0 && state === this.#told) return true;
-    const isTaken = this.#options.notify([...fields, `STATUS=${state}`, ""].join("\n"));
+    const isTaken = this.#options.notify([...fields, statusLine(state)].join("\n"));
     if (isTaken) this.#told = state;
     return isTaken;
   }
@@ -110,28 +137,19 @@ export class Supervision {
   }
 }
 
-/** Of a node. */
-export function supervisedStatusOf(status: RaftStatus): SupervisedStatus {
-  return { serves: isServing(status), text: describe(status) };
+/** Sends lines to systemd; false when they were not taken. */
+export function notifySystemd(text: string): boolean {
+  return platform.sendDatagram(process.env[supervisorVariables.systemd] ?? "", text);
 }
 
-function isServing({ state, leaderId, loading, halt }: RaftStatus): boolean {
-  // A halted node counts as started: `systemctl start` must return, so that the operator can go on.
-  if (halt !== null || state === "uninitialized" || state === "joining" || state === "diverged") return true;
-  return state === "up" && leaderId !== 0 && loading === null;
-}
-
-/** For `systemctl status`. */
-function describe({ state, role, leaderId, loading, halt }: RaftStatus): string {
-  if (halt !== null)
-    return `Halted at a command that crashed it twice (log index ${halt.index}): see vlot doctor`;
-  if (state === "uninitialized") return "Ready to accept connections; not in a cluster yet";
-  if (state === "joining") return "Joining a cluster";
-  if (state === "diverged") return "Stopped with writes that the cluster has lost: see vlot doctor";
-  if (state === "replacing") return "Files are corrupt: waiting to be replaced";
-  if (loading !== null && loading.loadedBytes < loading.totalBytes)
-    return `Loading data: ${Math.floor((100 * loading.loadedBytes) / loading.totalBytes)} %`;
-  if (leaderId === 0) return "Waiting for a leader";
-  if (loading !== null) return "Catching up with the leader";
-  return `Ready to accept connections; ${role === "leader" ? "leader" : `follower of node ${leaderId}`}`;
+/**
+ * The notification that makes `systemctl status` show `text`. All users of the machine can read that, so the parts of a refused option that
+ * may be a password are left out: an ACL rule, and the login in a URL.
+ */
+export function statusLine(text: string): string {
+  const line = text
+    .replace(/ modifier '.*':/g, " modifier:")
+    .replace(/:\/\/\S*@/g, "://")
+    .replaceAll("\n", "; ");
+  return `STATUS=${line.slice(0, statusLengthMax).toWellFormed()}\n`;
 }

@@ -160,6 +160,8 @@ export const rooms: Readonly<Record<string, Room>> = {
       "shard-state/pins.ts",
       "shard-state/slots.ts",
       "shard-state/views",
+      "storage/disk/disk.ts",
+      "storage/disk/explanation.ts",
       "tls",
     ],
     // Only `bun:jsc` collects garbage without throwing away compiled code.
@@ -260,6 +262,8 @@ export const rooms: Readonly<Record<string, Room>> = {
       "server/log/process-log.ts",
       "server/log/standard-error.ts",
       "server/pid-file.ts",
+      "server/start-failure.ts",
+      "server/supervised-status.ts",
       "server/supervision.ts",
     ],
     modules: ["node:*"],
@@ -270,7 +274,10 @@ export const rooms: Readonly<Record<string, Room>> = {
   "server-process.ts": { rooms: [...all, "host/host-link.ts", "serving-gateway.ts"], modules: [] },
   "serve.ts": { rooms: [...all, "server-process.ts", "serving-node.ts"], modules: ["node:*"] },
   "serve-gateway.ts": { rooms: [...all, "server-process.ts", "serving-gateway.ts"], modules: [] },
-  "main.ts": { rooms: [...all, "cli", "host", "serve.ts", "serve-gateway.ts"], modules: ["node:*"] },
+  "main.ts": {
+    rooms: [...all, "cli", "host", "serve.ts", "serve-gateway.ts", "server-process.ts"],
+    modules: ["node:*"],
+  },
 };
 
 /**

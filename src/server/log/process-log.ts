@@ -50,6 +50,7 @@ function openFile(path: string, open: () => LogFile): LogFile {
       "BAD_FILE",
       `cannot open the log file '${path}': ${messageOf(error)}`,
       startExitStatus,
+      error,
     );
   }
 }

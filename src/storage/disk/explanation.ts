@@ -14,6 +14,12 @@ export function explainedMessage(error: Error, directory: string | null): string
   return explanation === null ? error.message : `${error.message}. ${explanation}`;
 }
 
+/** Whether the file system lacks a call that every node needs. */
+export function isUnsupportedCall({ attempt, code }: DiskError): boolean {
+  if (attempt === "map" && code === "ENODEV") return true;
+  return unsupported.has(code) && ["lock", "map", "sync", "sync the directory"].includes(attempt);
+}
+
 function explanationOf({ attempt, code, path, cause }: DiskError, directory: string | null): string | null {
   if (attempt === "lock" && (code === "ENOLCK" || unsupported.has(code)))
     return `The file system has no file locks (flock), which keep a second process out of the directory. ${localFileSystem}, or on NFS start the lock service: systemctl start rpc-statd`;

@@ -33,12 +33,12 @@ scenario("systemd hears when a node serves, and when it ends", async (place) => 
   // Without the others there is no leader.
   const before = notified.lines.length;
   await Promise.all([first.kill(), second.kill()]);
-  await third.start();
-  await until("the wait", () => notified.lines.slice(before).includes("STATUS=Waiting for a leader"));
+  await third.start(["--connection-timeout", "500", "--election-timeout", "200", "--request-timeout", "50"]);
+  await until("the boot to go on", () => notified.lines.slice(before).includes("READY=1"));
   expect(notified.lines[before]).toBe("EXTEND_TIMEOUT_USEC=60000000");
-  expect(notified.lines.slice(before)).not.toContain("READY=1");
+  expect(notified.lines.at(-1)).toStartWith("STATUS=Waiting for a majority: 1 of 3 voters are reachable");
   await first.start();
-  await until("the word", () => notified.lines.slice(before).includes("READY=1"));
+  await until("the word", () => notified.lines.at(-1)!.startsWith("STATUS=Ready to accept connections"));
 });
 
 scenario("systemd may listen at an abstract socket", async (place) => {

@@ -3,7 +3,8 @@
 
 import type { Logger } from "../base/logger.ts";
 import type { Clock, Timer } from "../base/clock.ts";
-import type { Supervisor } from "../server/supervision.ts";
+import { saysServing } from "../server/supervised-status.ts";
+import { statusLine, type Supervisor } from "../server/supervision.ts";
 import { runningMessage } from "./host-link.ts";
 import { HostedNode, type HostedNodeOptions } from "./hosted-node.ts";
 import type { PlannedNode } from "./plan.ts";
@@ -22,7 +23,7 @@ export interface HostOptions extends Pick<HostedNodeOptions, "command"> {
   /** Called once all nodes listen; null if no process waits for that. */
   readonly listening: (() => void) | null;
   /** All nodes have exited and will not be restarted. */
-  readonly ended: (status: number, lastWords: string) => void;
+  readonly ended: (status: number, lastWords: string, needsOperator: boolean) => void;
 }
 
 const retryMs = 100;
@@ -72,10 +73,11 @@ export class Host {
     const { ended, listening } = this.#options;
     const fallen = this.#failure ?? this.#nodes.find(({ endStatus }) => (endStatus ?? 0) !== 0);
     if (this.#nodes.every(({ endStatus }) => endStatus !== null))
-      return ended(fallen?.lastStatus ?? 0, fallen?.lastLine ?? "");
+      return ended(fallen?.lastStatus ?? 0, fallen?.lastLine ?? "", fallen?.needsOperator === true);
     this.#tellRunning();
     const isListening = this.#nodes.every((node) => node.isListening || node.endStatus !== null);
     if (!this.#hasListened && listening !== null) this.#checkForFailure();
+    if (!this.#isReady && this.#options.supervisor === "systemd") this.#checkForFailureOfAll();
     if (!this.#hasListened && isListening && this.#failure === null) {
       this.#hasListened = true;
       listening?.();
@@ -88,6 +90,13 @@ export class Host {
     if (this.#failure !== null) return;
     this.#failure = this.#nodes.find(({ lastStatus }) => lastStatus !== 0) ?? null;
     if (this.#failure !== null) this.signal("SIGTERM");
+  }
+
+  /** If no node can start, the unit's start fails as that of a single node does, and systemd repeats it. */
+  #checkForFailureOfAll(): void {
+    if (this.#failure !== null || !this.#nodes.every(isDown)) return;
+    this.#failure = this.#nodes.find(({ endStatus }) => endStatus === null) ?? null;
+    this.signal("SIGTERM");
   }
 
   /** Tells the first node which other nodes run on this machine. */
@@ -105,9 +114,11 @@ export class Host {
     const { clock, logger, notify, pause, supervisor } = this.#options;
     if (supervisor === null) return;
     const running = this.#nodes.filter(({ endStatus }) => endStatus === null);
-    const waiting = running.filter(({ isReady }) => !isReady);
-    const becomesReady = !this.#isReady && waiting.length === 0 && this.#hasListened;
-    const state = describe(running, waiting);
+    // The machine's boot must not wait for a node that keeps failing.
+    const isStarted =
+      running.some(({ isReady }) => isReady) && running.every((node) => node.isReady || isDown(node));
+    const becomesReady = !this.#isReady && isStarted && this.#failure === null;
+    const state = describe(this.#nodes.filter(({ endStatus }) => endStatus !== 0));
     this.#timer?.cancel();
     if (supervisor === "systemd" && (becomesReady || !this.#isReady || state !== this.#told)) {
       const fields = becomesReady
@@ -115,7 +126,7 @@ export class Host {
         : this.#isReady
           ? []
           : [`EXTEND_TIMEOUT_USEC=${timeoutMs * 1000}`];
-      const isTaken = notify([...fields, `STATUS=${state}`, ""].join("\n"));
+      const isTaken = notify([...fields, statusLine(state)].join("\n"));
       const isWaiting = isTaken && !this.#isReady && !becomesReady;
       if (!isTaken || isWaiting)
         this.#timer = clock.after(isTaken ? timeoutMs / 2 : retryMs, () => this.#tell());
@@ -129,9 +140,13 @@ export class Host {
   }
 }
 
-/** For `systemctl status`. */
-function describe(running: readonly HostedNode[], waiting: readonly HostedNode[]): string {
-  const [first] = waiting;
-  if (first !== undefined) return `${first.port}: ${first.state || "Starting"}`;
-  return `Ready to accept connections; ${running.length} nodes`;
+function isDown({ isListening, lastStatus }: HostedNode): boolean {
+  return lastStatus !== 0 && !isListening;
+}
+
+/** For `systemctl status`: the first node that has failed, else the first that does not serve. */
+function describe(nodes: readonly HostedNode[]): string {
+  const first = nodes.find(isDown) ?? nodes.find(({ state }) => !saysServing(state));
+  if (first === undefined) return `Ready to accept connections; ${nodes.length} nodes`;
+  return `${first.port}: ${first.state || "Starting"}${first.startFailure === "" ? "" : `: ${first.startFailure}`}`;
 }

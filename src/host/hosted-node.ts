@@ -10,6 +10,7 @@ import {
   usageExitStatus,
 } from "../config/config-error.ts";
 import { startFiles } from "../config/start-files.ts";
+import { lastingOffset } from "../server/start-failure.ts";
 import { joinMessage, tellNode } from "./host-link.ts";
 import { type PlannedNode, withJoin } from "./plan.ts";
 
@@ -40,8 +41,12 @@ export class HostedNode {
   #join: string | null = null;
   /** The final exit status; null while the node runs or will be restarted. */
   endStatus: number | null = null;
+  /** Its last exit was a lasting failure, as in server/start-failure.ts. */
+  needsOperator = false;
   /** The status of its last exit, even if it was restarted since. */
   lastStatus = 0;
+  /** The last line of a process that has exited with an error before it listened; "" once a later one listens. */
+  startFailure = "";
   /** Whether the node listens on its ports. */
   isListening = false;
   /** It has served once. */
@@ -90,8 +95,11 @@ export class HostedNode {
 
   async #follow(child: Bun.Subprocess<Buffer, "pipe", "pipe">): Promise<void> {
     await Promise.all([this.#relay(child.stdout), this.#relay(child.stderr)]);
-    const status = await child.exited;
+    const code = await child.exited;
     this.#child = null;
+    this.needsOperator = code > lastingOffset && code < 2 * lastingOffset;
+    const status = this.needsOperator ? code - lastingOffset : code;
+    if (!this.isListening && status !== 0) this.startFailure = this.lastLine;
     this.isListening = false;
     this.#ended(status, child.signalCode === null ? `status ${status}` : String(child.signalCode));
   }
@@ -125,6 +133,7 @@ export class HostedNode {
 
   #hear(text: string): void {
     this.isListening = true;
+    this.startFailure = "";
     for (const line of text.split("\n")) {
       if (line === "READY=1") {
         this.isReady = true;
@@ -140,7 +149,8 @@ export class HostedNode {
     this.lastStatus = status;
     if (this.#isStopping || status === 0) return this.#endWith(status);
     const what = `The node on port ${this.port} exited with ${how}`;
-    if (lastingStatuses.includes(status)) {
+    if (this.needsOperator || lastingStatuses.includes(status)) {
+      this.state = `Exited with ${how}, and will not be restarted`;
       logger.warning(`${what} and will not be restarted; see its last log lines`);
       return this.#endWith(status);
     }

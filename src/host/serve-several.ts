@@ -9,11 +9,12 @@ import { reloadJoin } from "../config/reload.ts";
 import { startFiles } from "../config/start-files.ts";
 import { demandExecutableMemory } from "../node/executable-memory.ts";
 import { systemClock } from "../platform/system-clock.ts";
-import { platform } from "../platform/platform.ts";
 import { LineOutput } from "../server/log/line-output.ts";
 import { openLog } from "../server/log/process-log.ts";
 import { StandardError } from "../server/log/standard-error.ts";
 import { PidFile, pidFilePath } from "../server/pid-file.ts";
+import { lastingExitStatus } from "../server/start-failure.ts";
+import { notifySystemd, statusLine } from "../server/supervision.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { explainedMessage } from "../storage/disk/explanation.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
@@ -50,7 +51,7 @@ export function serveSeveral(options: SeveralOptions): void {
     clock: systemClock,
     logger,
     writeLine: (line) => file.write(line),
-    notify,
+    notify: notifySystemd,
     pause: () => process.kill(process.pid, "SIGSTOP"),
     listening:
       listening === null
@@ -60,11 +61,12 @@ export function serveSeveral(options: SeveralOptions): void {
             standardError.leave();
             listening();
           },
-    ended: (status, lastWords) => {
+    ended: (status, lastWords, needsOperator) => {
       logger.notice("All nodes have exited, bye bye...");
       if (status !== 0 && isWaitedFor) LineOutput.over(standardErrorFd).write(`vlot: ${lastWords}\n`);
+      if (status !== 0 && options.supervisor === "systemd") notifySystemd(statusLine(lastWords));
       pidFile.remove();
-      process.exit(status);
+      process.exit(needsOperator ? lastingExitStatus(status, options.supervisor) : status);
     },
   });
   const ports = nodes.map(({ port }) => port);
@@ -76,7 +78,7 @@ export function serveSeveral(options: SeveralOptions): void {
   for (const name of ["SIGINT", "SIGTERM"] as const)
     process.on(name, () => {
       logger.notice(`Received ${name}, forwarded to all nodes`);
-      if (options.supervisor === "systemd") notify("STOPPING=1\n");
+      if (options.supervisor === "systemd") notifySystemd("STOPPING=1\n");
       host.signal(name);
     });
   process.on("SIGHUP", () => {
@@ -99,10 +101,6 @@ function plannedNodes({ argv, config }: SeveralOptions, disk: SystemDisk): reado
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof StorageError)) throw error;
     const status = error instanceof DiskError ? startExitStatus : foreignExitStatus;
-    throw new ConfigError("BAD_FILE", explainedMessage(error, config.get("dir")), status);
+    throw new ConfigError("BAD_FILE", explainedMessage(error, config.get("dir")), status, error);
   }
-}
-
-function notify(text: string): boolean {
-  return platform.sendDatagram(process.env["NOTIFY_SOCKET"] ?? "", text);
 }

@@ -60,10 +60,11 @@ scenario("one line runs several shards, and more when it says so", async (place)
   await host.start(["--processes", "2"]);
   await until("another try", () => host.log.includes("restarting it in 2 s"));
   expect(String(await stranger.ask("CLUSTER", "INFO"))).toContain("cluster_known_nodes:1\r\n");
+  await until("the boot to go on", () => notified.has("READY=1"));
+  expect(notified.lines.join("\n")).toMatch(new RegExp(`^STATUS=${first + 1}: .*EADDRINUSE`, "m"));
   await stranger.stop();
   await until("two halves", async () => (await slotCounts(two)) === "8192,8192");
-  await until("the word", () => notified.has("READY=1"));
-  expect(notified.lines).toContain("STATUS=Ready to accept connections; 2 nodes");
+  await until("the word", () => notified.has("STATUS=Ready to accept connections; 2 nodes"));
   const client = new FollowingClient({ ports: two, password });
   place.atEnd(() => client.close());
   const keys = Array.from({ length: 20 }, (_, at) => `key:${at}`);

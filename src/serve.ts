@@ -2,7 +2,9 @@
 // chance, signals, files of its own) is made here or in server-process.ts,
 // and handed in; how the parts belong together is in serving-node.ts.
 
+import { existsSync } from "node:fs";
 import { totalmem } from "node:os";
+import { join } from "node:path";
 import { ArchiveError } from "./archive/archive-error.ts";
 import { archiveSettingsOf, openArchive } from "./archive/open-archive.ts";
 import type { Archive } from "./archive/shard-archive.ts";
@@ -28,6 +30,7 @@ import { platform } from "./platform/platform.ts";
 import { systemClock } from "./platform/system-clock.ts";
 import { fillRandom } from "./platform/system-random.ts";
 import { type ServeOptions, ServerProcess } from "./server-process.ts";
+import { AutoInitMark } from "./server/auto-init-mark.ts";
 import { InnerNetwork } from "./server/client/inner-network.ts";
 import { LargestKeys } from "./server/metrics/largest-keys.ts";
 import { supervisedStatusOf } from "./server/supervised-status.ts";
@@ -61,6 +64,7 @@ class NodeProcess {
   readonly #process: ServerProcess;
   readonly #logger: LineLogger;
   readonly #security: Security;
+  readonly #autoInitMark: AutoInitMark;
   readonly #serving: ServingNode;
   readonly #commands = new CommandTable(allCommands);
 
@@ -77,6 +81,8 @@ class NodeProcess {
     }));
     this.#logger = this.#process.logger;
     this.#security = this.#process.security;
+    this.#autoInitMark = new AutoInitMark(this.#config, this.#logger);
+    this.#autoInitMark.check(existsSync(join(this.#config.get("dir"), nodeName)), options.rootDirectory);
     this.#serving = this.#makeServing();
   }
 
@@ -163,6 +169,7 @@ class NodeProcess {
       events: {
         changed: () => {
           this.#logger.role = this.#serving.node.leading ? "M" : "S";
+          this.#autoInitMark.update(this.#serving.node.life.member?.members.length ?? 0);
           this.#process.supervision.changed();
         },
         left: () => this.#process.exitAfterResponses(),

@@ -7,6 +7,7 @@ import { applyStandalone } from "./standalone.ts";
 import { textOf, utf8Of } from "../base/byte-strings.ts";
 import type { Environment } from "../base/environment.ts";
 import { platformVariable } from "../platform/platform.ts";
+import { applyAutoInit } from "./auto-init.ts";
 import { combined, ConfigError, startExitStatus, usageError } from "./config-error.ts";
 import { Config, type Origin } from "./config.ts";
 import {
@@ -197,6 +198,7 @@ class Loader {
     this.#warnings.push(...secrets.warnings);
     this.#problems.push(...secrets.problems);
     this.#completeJoin();
+    applyAutoInit(config);
     const contradiction = applyRole(config) ?? applyStandalone(config);
     if (contradiction !== null) this.#problems.push(usageError(contradiction, "CONFLICT"));
     const withoutEffect = this.#settlePassedOver();

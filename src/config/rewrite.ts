@@ -5,6 +5,7 @@
 
 import { splitArguments } from "../base/split-arguments.ts";
 import { messageOf } from "../base/message-of.ts";
+import { isInitImplied } from "./auto-init.ts";
 import type { Config } from "./config.ts";
 import { isComment, withoutMark } from "./configuration-file.ts";
 import { isGatewayOption } from "./gateway-role.ts";
@@ -50,6 +51,7 @@ export function rewriteText(text: string, config: Config): string {
       !written.has(row.name) &&
       // A gateway has some values of its cluster, and would refuse them at its next start.
       (config.get("role") !== "gateway" || isGatewayOption(row)) &&
+      (row.name !== "init" || !isInitImplied(config)) &&
       config.text(row.name) !== canonicalDefault(row) &&
       (row.type !== "enum" || row.sameAs === undefined),
   );

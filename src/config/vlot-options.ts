@@ -64,6 +64,13 @@ export const vlotOptions = [
       help: "Bootstraps a new cluster with this node, unless its directory already belongs to a cluster. Set it on one node only. If a cluster expects one of its members at this address, the node takes that place instead.",
     },
     {
+      name: "auto-init",
+      type: "boolean",
+      default: "no",
+      when: "start",
+      help: "Implies init for a node that is configured to run alone. It has no effect with any of join, bootstrap-expect, voter-count above 1, cluster-password, protected-mode no, tls-cluster, role witness and voting no, or if init is given.",
+    },
+    {
       name: "join",
       type: "addresses",
       when: "start",

@@ -24,7 +24,7 @@ import {
 import { haltedNodes } from "./halted-nodes.ts";
 import { nodeRules, turnsClientsAway } from "./node-rules.ts";
 import type { LongWaitView, NodeAnswer, NodeView } from "./node-view.ts";
-import { clusterErrorsShown, differentOptions } from "./option-rules.ts";
+import { autoInitWithheld, clusterErrorsShown, differentOptions } from "./option-rules.ts";
 import { addressesOf, cliAddress, durationText } from "./phrases.ts";
 import { spareProblems } from "./spare-rules.ts";
 import { agreementFindings } from "./agreement-rules.ts";
@@ -40,6 +40,7 @@ export function findingsIn(nodes: readonly NodeView[], answers: readonly NodeAns
     ...selfRedirects(answers),
     ...differentOptions(answers),
     ...clusterErrorsShown(answers),
+    ...autoInitWithheld(answers),
   ]);
 }
 
@@ -312,7 +313,7 @@ function accessProblem(nodes: readonly NodeView[]): Finding | null {
   return {
     ...unknown(
       first,
-      "Check the address, ask another node, or start this one. A node that times out may be busy with a long script.",
+      "Check the address, ask another node, or start this one; if its service has failed, systemctl status vlot says why. A node that times out may be busy with a long script.",
     ),
     severity: "down",
   };

@@ -69,6 +69,24 @@ export function clusterErrorsShown(answers: readonly NodeAnswer[]): readonly Fin
   ];
 }
 
+/** Empty nodes that look for no cluster, and whose `auto-init` has no effect. */
+export function autoInitWithheld(answers: readonly NodeAnswer[]): readonly Finding[] {
+  return answers
+    .filter(
+      ({ info, settings }) =>
+        info.get("raft_state") === "uninitialized" &&
+        settings?.get("auto-init") === "yes" &&
+        settings.get("init") === "no" &&
+        settings.get("join") === "",
+    )
+    .map(({ address }) => ({
+      severity: "hint",
+      text: `auto-init has no effect on ${formatAddress(address)}, because an option such as cluster-password or protected-mode no lets it join other machines.`,
+      advice: "Restart it with join for a cluster of several machines, or with init yes for a single one.",
+      command: "",
+    }));
+}
+
 /** Options that must be equal on all nodes, so that the cluster behaves the same under any leader. */
 const sameEverywhere = [
   "election-timeout",

@@ -88,34 +88,17 @@ type Platform = keyof typeof platforms;
 /** Debian's names of the platforms that it has. */
 const debianNames: Readonly<Record<string, string>> = { "linux-x64": "amd64", "linux-arm64": "arm64" };
 
-/** What is done once the files of the package are in place. */
-const afterInstallation = `#!/bin/sh
-set -e
-[ "$1" = configure ] || exit 0
-if ! getent passwd vlot >/dev/null; then
-  useradd --system --home-dir /var/lib/vlot --shell /usr/sbin/nologin vlot
-fi
-# The first time. Later it is the administrator's.
-[ -n "$2" ] || chown vlot:vlot /etc/vlot /etc/vlot/vlot.conf
-[ ! -d /run/systemd/system ] || systemctl daemon-reload
-`;
-
-/** And before they are removed. */
-const beforeRemoval = `#!/bin/sh
-set -e
-if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
-  systemctl disable --now vlot vlot-gateway
-  systemctl stop 'vlot@*.service'
-fi
-`;
+/** Debian has this licence in one file for all packages, to which they must refer. */
+const apacheLicence = /Apache License\s+Version 2\.0, January 2004[^]*?END OF TERMS AND CONDITIONS/g;
+const apacheReference = "Apache License, Version 2.0: see /usr/share/common-licenses/Apache-2.0";
 
 /** What lintian would report as errors, and why it has to be so. */
 const lintianOverrides = `# The program is stored in a section of the executable that strip removes.
 vlot: unstripped-binary-or-object [usr/bin/vlot]
 # The executable contains the Bun runtime with its libraries.
 vlot: embedded-library * [usr/bin/vlot]
-# It holds passwords.
-vlot: non-standard-file-perm 0640 != 0644 [etc/vlot/vlot.conf]
+# It holds passwords and keys.
+vlot: non-standard-dir-perm 0750 != 0755 [etc/vlot/]
 `;
 
 const flags = minimist<{
@@ -237,6 +220,7 @@ function checksumLine(file: string): string {
 // An archive of `ar` with three members: the version of the format, what there is to know and to do, and the files. It neither starts nor
 // restarts a node: a new one needs its options first, and those of a cluster are restarted one after the other.
 
+/** A path that ends in a slash is a directory. */
 type PackedFile = readonly [path: string, mode: number, content: string | Uint8Array];
 
 /** Packs `executable`; says so where Debian does not have the platform. */
@@ -253,14 +237,15 @@ function writePackage(executable: string, platform: string): void {
   const changelog = `vlot (${vlotVersion}) unstable; urgency=medium\n\n  * Built from commit ${commit()}.\n\n -- ${maintainer}  ${date}\n`;
   const files: readonly PackedFile[] = [
     ["etc/logrotate.d/vlot", 0o644, source("docs/deploy/vlot.logrotate")],
-    ["etc/vlot/vlot.conf", 0o640, source("docs/deploy/vlot.conf")],
+    ["etc/vlot/", 0o750, ""],
     ["usr/bin/vlot", 0o755, program],
     ["usr/lib/systemd/system/vlot.service", 0o644, unit("vlot.service")],
     ["usr/lib/systemd/system/vlot@.service", 0o644, unit("vlot@.service")],
     ["usr/lib/systemd/system/vlot-gateway.service", 0o644, unit("vlot-gateway.service")],
     ["usr/share/doc/vlot/changelog.gz", 0o644, Bun.gzipSync(changelog, { level: 9 })],
-    ["usr/share/doc/vlot/copyright", 0o644, licences()],
+    ["usr/share/doc/vlot/copyright", 0o644, licences().replace(apacheLicence, apacheReference)],
     ["usr/share/lintian/overrides/vlot", 0o644, lintianOverrides],
+    ["usr/share/vlot/vlot.conf", 0o644, source("docs/deploy/vlot.conf")],
   ];
   const data = packed(files);
   const sums = files
@@ -283,10 +268,11 @@ function writePackage(executable: string, platform: string): void {
   ];
   const control = packed([
     ["control", 0o644, facts.join("\n")],
-    ["conffiles", 0o644, "/etc/logrotate.d/vlot\n/etc/vlot/vlot.conf\n"],
+    ["conffiles", 0o644, "/etc/logrotate.d/vlot\n"],
     ["md5sums", 0o644, sums.join("")],
-    ["postinst", 0o755, afterInstallation],
-    ["prerm", 0o755, beforeRemoval],
+    ["postinst", 0o755, source("docs/deploy/debian/postinst")],
+    ["prerm", 0o755, source("docs/deploy/debian/prerm")],
+    ["postrm", 0o755, source("docs/deploy/debian/postrm")],
   ]);
   const name = `vlot_${vlotVersion}_${architecture}.deb`;
   const members = [
@@ -307,7 +293,8 @@ function packed(files: readonly PackedFile[]): Uint8Array {
     process.umask(0o022);
     for (const [path, mode, content] of files) {
       mkdirSync(join(folder, dirname(path)), { recursive: true });
-      writeFileSync(join(folder, path), content, { mode });
+      if (path.endsWith("/")) mkdirSync(join(folder, path), { mode });
+      else writeFileSync(join(folder, path), content, { mode });
     }
     const tar = Bun.spawnSync(
       ["tar", "--create", "--sort=name", "--owner=root:0", "--group=root:0", "--directory", folder, "."],

@@ -1,9 +1,19 @@
 // The files with which vlot is installed: what they say of it is so.
 
 import { expect, test } from "bun:test";
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { Config } from "../../src/config/config.ts";
 import { root } from "./pages.ts";
 
@@ -72,10 +82,56 @@ test("install.sh puts everything in its place, and leaves options that are there
   expect(install()).toStartWith("vlot 1.2.3\n");
   const options = join(folder, "root/etc/vlot/vlot.conf");
   expect(statSync(options).mode & 0o777).toBe(0o640);
+  expect(statSync(dirname(options)).mode & 0o777).toBe(0o750);
   writeFileSync(options, "port 7000\n");
   expect(install()).not.toContain("vlot.conf\nNext");
   expect(readFileSync(options, "utf8")).toBe("port 7000\n");
   expect(readFileSync(join(folder, "root/usr/local/bin/vlot"), "utf8")).toContain("1.2.3");
   expect(statSync(join(folder, "root/etc/systemd/system/vlot-gateway.service")).isFile()).toBe(true);
+  rmSync(folder, { recursive: true });
+});
+
+test("a purge deletes configuration, logs and links, and names the data and keys that it keeps", () => {
+  const folder = mkdtempSync(join(tmpdir(), "vlot-purge-"));
+  const script = (argument: string): string => {
+    const run = Bun.spawnSync(["sh", join(root, "docs", "deploy", "install.sh"), argument], {
+      env: { ...process.env, ROOT: folder },
+    });
+    expect([run.exitCode, run.stderr.toString()]).toEqual([0, ""]);
+    return run.stdout.toString().replaceAll(folder, "");
+  };
+  const place = (path: string): string => {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    return join(folder, path);
+  };
+  script(Bun.which("true")!);
+  const deleted = [
+    ...[
+      "etc/vlot/a.conf",
+      "etc/vlot/gateway.conf",
+      "etc/vlot/gateway-password",
+      "etc/default/vlot",
+      "etc/default/vlot-a",
+    ],
+    ...["var/log/vlot/vlot.log", "var/log/vlot/vlot.log.2.gz", "var/log/vlot-a/vlot.log"],
+  ];
+  const kept = [
+    ...["etc/default/vlot-exporter", "etc/systemd/system/vlot.service.d/own.conf", "etc/vlot/archive.key"],
+    ...["var/lib/vlot-a/node/log", "var/lib/vlot/node/log", "var/log/vlot-exporter/exporter.log"],
+  ];
+  for (const path of [...deleted, ...kept]) writeFileSync(place(path), "");
+  for (const unit of ["vlot", "vlot@a", "vlot-gateway"])
+    symlinkSync("missing", place(`etc/systemd/system/multi-user.target.wants/${unit}.service`));
+
+  expect(script("--purge").trimEnd().split("\n")).toEqual([
+    "vlot: kept the data in /var/lib/vlot",
+    "vlot: kept the data in /var/lib/vlot-a",
+    expect.stringContaining("kept your other files in /etc/vlot"),
+    expect.stringContaining("kept the user vlot"),
+  ]);
+  const left = readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => !entry.isDirectory())
+    .map(({ parentPath, name }) => relative(folder, join(parentPath, name)));
+  expect(left.toSorted()).toEqual(kept);
   rmSync(folder, { recursive: true });
 });

@@ -1,13 +1,23 @@
 // What people install: the package for Debian and Ubuntu, and that for npm. Nothing is fetched.
 
 import { expect } from "bun:test";
-import { mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { vlotExecutable } from "../../support/executable.ts";
 import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 
 const root = join(import.meta.dir, "..", "..", "..");
+
+const modeOf = (path: string): number => statSync(path).mode & 0o777;
 
 /** What the command says on standard output and standard error; throws when it fails. */
 async function run(place: Place, command: readonly string[], cwd = place.folder): Promise<string[]> {
@@ -34,6 +44,13 @@ scenario("the package for Debian holds a service with its options", async (place
   if (Bun.which("dpkg-deb") === null) return;
   const files = join(place.folder, "files");
   await run(place, ["dpkg-deb", "--extract", file, files]);
+  const options = join(files, "etc/vlot/vlot.conf");
+  const control = join(place.folder, "control");
+  await run(place, ["dpkg-deb", "--control", file, control]);
+  const script = (name: string, ...args: string[]): Promise<string[]> =>
+    run(place, ["env", `DPKG_ROOT=${files}`, join(control, name), ...args]);
+  await script("postinst", "configure", "");
+  expect([modeOf(join(files, "etc/vlot")), modeOf(options)]).toEqual([0o750, 0o640]);
   const [, command = ""] = /^ExecStart=(.*)$/m.exec(
     readFileSync(join(files, "usr/lib/systemd/system/vlot.service"), "utf8"),
   );
@@ -48,6 +65,16 @@ scenario("the package for Debian holds a service with its options", async (place
   expect(template).toContain("\nExecStart=/usr/bin/vlot /etc/vlot/%i.conf ");
   const gateway = readFileSync(join(files, "usr/lib/systemd/system/vlot-gateway.service"), "utf8");
   expect(gateway).toContain("\nExecStart=/usr/bin/vlot /etc/vlot/gateway.conf --role gateway ");
+
+  // Neither dpkg nor a script changes the options at an upgrade or a removal.
+  expect(readFileSync(join(control, "conffiles"), "utf8")).not.toContain("vlot.conf");
+  writeFileSync(options, "port 7000\n");
+  await script("postinst", "configure", "0.17.0");
+  await script("prerm", "remove");
+  await script("postrm", "remove");
+  expect(readFileSync(options, "utf8")).toBe("port 7000\n");
+  await script("postrm", "purge");
+  expect(existsSync(join(files, "etc/vlot"))).toBe(false);
 });
 
 long(scenario)("the npm package has a command that builds what it needs, once", async (place) => {

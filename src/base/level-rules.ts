@@ -242,6 +242,8 @@ export const ruleLevels = {
   marksChanges: 18,
   /** A leader tells other nodes how many copies its writes have, and how much memory is left. */
   answersLeaderQuestions: 18,
+  /** The membership lists the nodes that were removed for `dead-member-timeout`, which may join again by themselves. */
+  recordsTimedOutMembers: 18,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

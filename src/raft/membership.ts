@@ -4,6 +4,7 @@
 // replace a member removes one voter too: who takes its place begins as a learner, and learners count for nothing.
 
 import { assert } from "../base/assert.ts";
+import { rulesAt } from "../base/level-rules.ts";
 import type {
   SkipDecision,
   LogIndex,
@@ -22,10 +23,10 @@ export type MembershipChange =
   /** Node `id` becomes a non-voting replica, or a spare. */
   | { readonly kind: "demote"; readonly id: NodeId; readonly isSpare?: true }
   /** Voter `id` goes, and the spare `by` becomes an ordinary learner. A second entry promotes it, as two voters must not change at once. */
-  | { readonly kind: "succeed"; readonly id: NodeId; readonly by: NodeId }
+  | { readonly kind: "succeed"; readonly id: NodeId; readonly by: NodeId; readonly isTimedOut?: true }
   /** A non-voting replica becomes an ordinary learner, which is promoted when it has caught up. */
   | { readonly kind: "allow-promotion"; readonly id: NodeId }
-  | { readonly kind: "remove"; readonly id: NodeId }
+  | { readonly kind: "remove"; readonly id: NodeId; readonly isTimedOut?: true }
   /** Node `id` goes, node `by` comes as a learner, in one entry: no state between in which neither belongs. It inherits `staysLearner` and `isSpare`. */
   | {
       readonly kind: "replace";
@@ -83,11 +84,13 @@ function changed(before: Membership, change: MembershipChange): Membership | Cha
   const member = current.members.find((candidate) => candidate.id === change.id);
   if (member === undefined) return "unknown-id";
   if (change.kind === "succeed") {
-    const rest = changed(current, { kind: "remove", id: change.id });
+    const rest = changed(current, { ...change, kind: "remove" });
     return typeof rest === "string" ? rest : changed(rest, { kind: "allow-promotion", id: change.by });
   }
   if (change.kind === "remove" || change.kind === "replace") {
     const rest = { ...current, members: current.members.filter((candidate) => candidate !== member) };
+    if ("isTimedOut" in change && rulesAt(levelOf(current)).recordsTimedOutMembers)
+      rest.timedOutIds = [...(current.timedOutIds ?? []), change.id];
     const { isWitness: _, isSpare: __, ...plain } = member;
     const inherited =
       "staysLearner" in change || !member.isSpare ? plain : { ...plain, isSpare: member.isSpare };

@@ -59,6 +59,8 @@ export interface Membership {
   readonly members: readonly Member[];
   /** Every id that ever was a member, so that none is given out twice. Holds the members' ids too. */
   readonly usedIds: readonly NodeId[];
+  /** Those of `usedIds` that a leader has removed for their silence, and not at an operator's request. From feature level 18 on. */
+  readonly timedOutIds?: readonly NodeId[];
   /** The feature level at which the cluster runs (base/version.ts); it never goes down. Left out for level 1. */
   readonly level?: number;
   /** In the one entry by which an operator sets the time back to its stamp. */

@@ -191,7 +191,7 @@ export class VoterCount {
     const nowMs = this.#options.clock.monotonicMs();
     for (const dead of followers.filter(({ isDead, voting }) => isDead && !voting)) {
       const step = {
-        change: { kind: "remove", id: dead.id },
+        change: { kind: "remove", id: dead.id, isTimedOut: true },
         text: `Removing node ${silence(dead)}`,
       } as const;
       if (!isReplica(dead)) return step;
@@ -226,7 +226,7 @@ function replacement(followers: readonly Follower[]): Step | null {
     const spare = successorOf(dead, followers);
     if (spare === undefined) continue;
     const text = `Replacing node ${silence(dead)}, by node ${describeMember(spare)}`;
-    return { change: { kind: "succeed", id: dead.id, by: spare.id }, text };
+    return { change: { kind: "succeed", id: dead.id, by: spare.id, isTimedOut: true }, text };
   }
   return null;
 }

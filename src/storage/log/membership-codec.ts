@@ -5,6 +5,7 @@
 // form, and `[[database, part of the name, …], …]`. A non-voting replica, from level 13 on, has `true` as its fifth element.
 // A spare or a witness, from level 17 on, has that flag in any case, and then whether it is a spare and whether it is a witness.
 // An entry that resets the time, from level 17 on, has the old time as text and a flag after the level instead.
+// Once a member has timed out, from level 18 on, `[feature level, timed-out id, …]` stands in the place of the level.
 //
 // The bytes may come from a peer, and msgpackr's decoder understands far more than this (extensions, typed arrays,
 // arrays that claim four thousand million elements). So it only sees bytes that `isPlain` has walked through:
@@ -34,8 +35,8 @@ const unpackr = new Unpackr({ useRecords: false });
 /** The body of a record that carries `membership`; the caller's to keep. */
 export function encodeMembership(membership: Membership): Uint8Array {
   const members = membership.members.map(fieldsOf);
-  const level = levelOf(membership);
-  const { skip, timeReset } = membership;
+  const { skip, timedOutIds, timeReset } = membership;
+  const level = timedOutIds === undefined ? levelOf(membership) : [levelOf(membership), ...timedOutIds];
   if (timeReset !== undefined)
     return packr.pack([members, membership.usedIds, level, String(timeReset.fromMs), timeReset.keepsTtls]);
   if (skip !== undefined) {
@@ -52,19 +53,22 @@ export function decodeMembership(body: Uint8Array): Membership | null {
   if (!isPlain(body)) return null;
   const value: unknown = unpackr.unpack(body);
   if (!Array.isArray(value) || value.length < 2 || value.length > 5) return null;
-  const [rawMembers, rawIds, level, rawSkip]: unknown[] = value;
+  const [rawMembers, rawIds, rawLevel, rawSkip]: unknown[] = value;
   if (!Array.isArray(rawMembers) || !Array.isArray(rawIds) || !rawIds.every(isNodeId)) return null;
   const members = rawMembers.map(memberOf);
   if (!members.every((member) => member !== null)) return null;
   if (value.length === 2) return { members, usedIds: rawIds };
-  if (typeof level !== "number" || level <= 1) return null;
-  if (value.length === 3) return { members, usedIds: rawIds, level };
+  const [level, ...timedOutIds]: unknown[] =
+    Array.isArray(rawLevel) && rawLevel.length > 1 ? rawLevel : [rawLevel];
+  if (typeof level !== "number" || level <= 1 || !timedOutIds.every(isNodeId)) return null;
+  const plain = { members, usedIds: rawIds, level, ...(timedOutIds.length > 0 && { timedOutIds }) };
+  if (value.length === 3) return plain;
   if (value.length === 5) {
     const timeReset = timeResetOf(value.slice(3));
-    return timeReset === null ? null : { members, usedIds: rawIds, level, timeReset };
+    return timeReset === null ? null : { ...plain, timeReset };
   }
   const skip = skipOf(rawSkip);
-  return skip === null ? null : { members, usedIds: rawIds, level, skip };
+  return skip === null ? null : { ...plain, skip };
 }
 
 function fieldsOf({ id, host, port, voting, staysLearner, isSpare, isWitness }: Member): unknown[] {

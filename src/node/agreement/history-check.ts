@@ -245,6 +245,11 @@ export class HistoryCheck {
     return nearestIndex === index && nearestTerm === term && isSameCrc;
   }
 
+  /** Whether `hasCommitted` can tell for that committed entry. */
+  knowsTermAt(index: LogIndex): boolean {
+    return this.#nearest({ index, term: Infinity }).nearestTerm !== 0;
+  }
+
   #nearest({
     index,
     term,

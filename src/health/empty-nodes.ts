@@ -21,6 +21,7 @@ interface NewNode {
   readonly address: string;
   readonly isWitness: boolean;
   readonly joinStatus: string;
+  readonly formerPeers: readonly string[] | null;
 }
 
 /** Whether an empty node runs at this member's address. */
@@ -31,6 +32,7 @@ export function isEmptyNode({ problem }: Member): boolean {
 /** The finding about a node that was asked directly, and has no cluster. */
 export function withoutCluster(node: NewNode | undefined): Finding {
   const text = "This node belongs to no cluster yet.";
+  if (node?.formerPeers != null) return formerMember(node, node.formerPeers[0]);
   if (node !== undefined && node.joinStatus !== "")
     return {
       severity: "down",
@@ -53,6 +55,16 @@ export function withoutCluster(node: NewNode | undefined): Finding {
     advice:
       "If it was started with --join or --bootstrap-expect, do not bootstrap it: its log says which nodes it is waiting for, and why. If it belonged to a shard that has lost its data, do not bootstrap it: use vlot restore with --rejoin. Otherwise bootstrap a cluster on one node only, and join the other nodes to it.",
     command: `redis-cli ${node === undefined ? "" : cliAddress(node)} RAFT.CLUSTER INIT`,
+  };
+}
+
+function formerMember(node: NewNode, peer: string | undefined): Finding {
+  return {
+    severity: "down",
+    text: `${node.address} has left its cluster, and serves no clients: ${node.joinStatus}`,
+    advice:
+      "If the cluster still runs, do not bootstrap this node: that would make a second, empty cluster. Run vlot doctor on a member. If the node was removed on purpose, stop it. To add it again, name any member:",
+    command: `redis-cli ${cliAddress(node)} RAFT.CLUSTER JOIN ${peer ?? "HOST:PORT"}`,
   };
 }
 

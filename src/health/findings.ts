@@ -12,6 +12,7 @@ import {
   withoutCluster,
 } from "./empty-nodes.ts";
 import { type Finding, worstFirst } from "./finding.ts";
+import { keptFolders } from "./kept-rules.ts";
 import { cutLinks, unreachedFromHere } from "./link-rules.ts";
 import {
   evenVoters,
@@ -37,6 +38,7 @@ export function findingsIn(nodes: readonly NodeView[], answers: readonly NodeAns
     ...agreementFindings(nodes, answers),
     ...clusterRules.flatMap((rule) => rule(nodes)),
     ...nodeRules(nodes, answers),
+    ...keptFolders(answers),
     ...selfRedirects(answers),
     ...differentOptions(answers),
     ...clusterErrorsShown(answers),

@@ -60,6 +60,10 @@ export interface NodeView extends MemberKind, CopiesView {
   readonly role: string;
   /** Why a node without a cluster has not joined one yet; "" if it is not looking for one. */
   readonly joinStatus: string;
+  /** Null unless it waits for a cluster because its directory has belonged to a member; then the other members that it last knew. */
+  readonly formerPeers: readonly string[] | null;
+  /** With `processes`, how many ports its own is above that of its machine's first node; 0 when its options are not known. */
+  readonly processOffset: number;
   /** Its `leader-priority`. */
   readonly priority: number;
   /** Its option `processes`; null when its options are not known. */
@@ -141,6 +145,11 @@ export function nodeView(
     linkedIds: answer.peers.flatMap(({ id, isLinked }) => (isLinked ? id : [])),
     unlinkedIds: answer.peers.flatMap(({ id, isLinked }) => (isLinked ? [] : id)),
     joinStatus: info.get("raft_join_status"),
+    formerPeers:
+      info.get("raft_former_node_id") === ""
+        ? null
+        : info.get("raft_former_peers").split(",").filter(Boolean),
+    processOffset: Number(/\/shard-(\d+)$/.exec(answer.settings?.get("dir") ?? "")?.[1] ?? 1) - 1,
     priority: number("raft_leader_priority") ?? 0,
     processes: numberOf(answer.settings?.get("processes") ?? ""),
     version: info.get("vlot_version"),

@@ -15,10 +15,13 @@ import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cl
 import { recoverAdvice, restoreAdvice } from "./empty-nodes.ts";
 import { type Finding, worstFirst } from "./finding.ts";
 import { gatewayFindings, gatewayUserFindings } from "./gateway-view.ts";
+import { InfoSections } from "./info-fields.ts";
 import type { NodeView } from "./node-view.ts";
 import { differentPasswordNeeds, differentShardOptions } from "./option-rules.ts";
 import { addressesOf } from "./phrases.ts";
 import { unpinnedPrefixes } from "./prefix-rules.ts";
+import { textOf } from "./reply-values.ts";
+import { type AbsentNode, absentNodeFinding, absentNodes } from "./process-rules.ts";
 import {
   contestedSlots,
   missingShards,
@@ -123,6 +126,7 @@ export class ShardsPoller {
       ...vacantSlots(ordered),
       ...(await this.#contested(ordered, migrations.flat())),
       ...missingShards(nodes, shards.length),
+      ...(await Promise.all(absentNodes(nodes).map((node) => this.#explainAbsence(node)))),
       ...differentArchives(nodes),
       ...differentPasswordNeeds(nodes),
       ...differentShardOptions(nodes),
@@ -175,6 +179,12 @@ export class ShardsPoller {
     const places = reply.kind === "unreachable" ? null : shardPlacesIn(reply, isEncrypted);
     const own = places?.find(({ nodes }) => nodes.some((each) => formatAddress(each) === address));
     return own === undefined ? [] : [{ address, slots: own.slots }];
+  }
+
+  async #explainAbsence(node: AbsentNode): Promise<Finding> {
+    const reply = await this.#options.ask(node.address, ["INFO", "raft_general"]);
+    const info = new InfoSections(textOf(reply));
+    return absentNodeFinding(node, (name) => info.get(name));
   }
 
   async #pollShard({ id, slots, nodes }: ShardPlace): Promise<ShardView> {

@@ -71,7 +71,9 @@ export function shardWithoutSlots(nodes: readonly NodeView[]): Finding {
 
 /** `processes` has started more shards than the cluster has. */
 export function missingShards(nodes: readonly NodeView[], shardCount: number): readonly Finding[] {
-  const node = nodes.find(({ processes }) => (processes ?? 1) > shardCount);
+  const node = nodes.find(
+    ({ formerPeers, processes }) => (processes ?? 1) > shardCount && formerPeers === null,
+  );
   if (node === undefined) return [];
   return [
     {

@@ -1,5 +1,6 @@
 // Remembers which nodes of this machine have been members of a shard, in a file beside each node's folder. Such a node that finds its
-// folder empty may join its shard again, but must not bootstrap a new one in the old one's place.
+// folder empty may join its shard again, but must not bootstrap a new one in the old one's place. Deleting the file allows that
+// again, also to a folder that a node has left: a smaller `processes` deletes it, or an operator does.
 
 import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,8 +8,9 @@ import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import { messageOf } from "../base/message-of.ts";
 import { orNull } from "../base/or-null.ts";
-import { type Disk, DiskError } from "../storage/disk/disk.ts";
-import { hasNode, markName, type PlannedNode } from "./plan.ts";
+import { type Disk, DiskError, failureOf } from "../storage/disk/disk.ts";
+import { unknownMember, writeFormerMember } from "../storage/notes/former-member.ts";
+import { hasNode, markName, type PlannedNode, wasUsed } from "./plan.ts";
 
 export interface MemberMarksOptions {
   /** The option `dir`. */
@@ -27,6 +29,7 @@ const markText =
 export function withMemberMarks(options: MemberMarksOptions): readonly PlannedNode[] {
   const { root, nodes, disk, logger } = options;
   removeMarksBeyond(root, nodes.length);
+  releaseUnmarked(options);
   keepMarks(options);
   return nodes.map((node, at) => ({
     port: node.port,
@@ -37,9 +40,10 @@ export function withMemberMarks(options: MemberMarksOptions): readonly PlannedNo
       // Null for a directory that cannot be read, which the node reports.
       const hasData = orNull(() => hasNode(disk, node.directory), DiskError);
       if (hasData === true) return node.args;
+      const hasLeft = orNull(() => wasUsed(disk, node.directory), DiskError) === true;
       if (hasData === false)
         logger.warning(
-          `${node.directory} has lost its data. The node on port ${node.port} can join its shard again, but does not bootstrap a new one. ` +
+          `${node.directory} has ${hasLeft ? "left its shard" : "lost its data"}. The node on port ${node.port} can join its shard again, but does not bootstrap a new one. ` +
             `If the whole shard is lost, bring it back with vlot restore --rejoin. If it was removed on purpose, delete ${mark} and restart.`,
         );
       // A flag that is given twice causes a warning.
@@ -59,6 +63,19 @@ export function removeMarksBeyond(root: string, count: number): void {
   }
 }
 
+/** Lets the folders whose marks have been deleted bootstrap a shard. Without any mark, they may never have had one. */
+function releaseUnmarked({ root, nodes, disk, logger }: MemberMarksOptions): void {
+  const unmarked = nodes.filter((_, at) => !existsSync(markPath(root, at + 1)));
+  if (unmarked.length === nodes.length) return;
+  for (const { directory } of unmarked) {
+    const error = failureOf(() => {
+      if (hasNode(disk, directory) || !wasUsed(disk, directory)) return;
+      writeFormerMember(disk, directory, { ...unknownMember, mayBootstrap: "yes" });
+    });
+    if (error !== null) logger.warning(`Could not prepare ${directory} for a new shard: ${error.message}`);
+  }
+}
+
 /** Polls until every node has its mark. */
 function keepMarks(options: MemberMarksOptions): void {
   const { root, nodes, disk, clock, logger } = options;
@@ -66,7 +83,7 @@ function keepMarks(options: MemberMarksOptions): void {
     let isComplete = true;
     for (const [at, { directory }] of nodes.entries()) {
       if (existsSync(markPath(root, at + 1))) continue;
-      if (hasNode(disk, directory)) writeFileSync(markPath(root, at + 1), markText);
+      if (wasUsed(disk, directory)) writeFileSync(markPath(root, at + 1), markText);
       else isComplete = false;
     }
     if (!isComplete) clock.after(pollMs, () => keepMarks(options));

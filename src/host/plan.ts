@@ -11,6 +11,7 @@ import { placeProblem } from "../node/membership/new-node.ts";
 import { nodeName } from "../storage/data-directory.ts";
 import { type Disk, DiskError } from "../storage/disk/disk.ts";
 import { replacementNotePath } from "../storage/notes/replacement-note.ts";
+import { formerMemberIn } from "../storage/set-aside.ts";
 import { hostedWords } from "./host-link.ts";
 
 export interface PlannedNode {
@@ -125,20 +126,21 @@ function refuseSharedPorts(config: Config, count: number): void {
 
 interface NodeDirectory {
   readonly path: string;
-  /** The node's folder is deliberately inside another node's directory, so it gets `new-beside-data yes`. */
+  /** The node's folder is deliberately inside or around another node's, so it gets `new-beside-data yes`. */
   readonly isBesideData: boolean;
 }
 
-/** A folder for each node below `dir`. If `dir` itself holds a node from a start without `processes`, that stays there as the first node. */
+/** A folder for each node below `dir`. If `dir` itself holds a node from a start without `processes`, that stays there as the first node, also once it has left its shard. */
 function nodeDirectories(config: Config, count: number, disk: Disk): readonly NodeDirectory[] {
   const root = resolve(config.get("dir"));
   const folders = shardFoldersIn(disk, root, count);
-  const isTaken = hasNode(disk, root);
+  const wasTaken = formerMemberIn(disk, root) !== null && !wasUsed(disk, folderOf(root, 1));
+  const isTaken = hasNode(disk, root) || wasTaken;
   const misplaced = isTaken || folders.length > 0 ? null : placeProblem({ config, disk, directory: root });
   if (misplaced !== null) throw misplaced;
   return Array.from({ length: count }, (_, at) => ({
     path: isTaken && at === 0 ? root : folderOf(root, at + 1),
-    isBesideData: isTaken && at > 0,
+    isBesideData: isTaken,
   }));
 }
 
@@ -170,6 +172,11 @@ export function rootOf(directory: string): string {
 
 function folderOf(root: string, number: number): string {
   return join(root, `shard-${number}`);
+}
+
+/** Whether the directory has a node, or has had one that has left its shard. */
+export function wasUsed(disk: Disk, path: string): boolean {
+  return hasNode(disk, path) || (formerMemberIn(disk, path)?.mayBootstrap ?? "yes") !== "yes";
 }
 
 /** Whether the directory has a node, or one that is being replaced. */

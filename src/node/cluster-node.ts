@@ -88,7 +88,7 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
   bootstrapWithoutSlots(): boolean {
     const { config } = this.#options;
     const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;
-    return !isToJoin && !("error" in this.life.init(undefined, []));
+    return !isToJoin && !("error" in this.life.initShard([]));
   }
 
   /** The node has just started without data, and waits whether a cluster calls it. */
@@ -440,9 +440,15 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
       awaitedIds: member === null ? [] : awaitedNodes(member, this.#options).map(({ id }) => id),
       slowWitnessIds: member?.slowWitnesses.slowIds ?? [],
       droppedForIds: member?.witness?.droppedForIds ?? [],
-      joinStatus: this.life.joinStatus,
+      joinStatus: this.joinStatus,
+      formerMember: this.life.formerMember,
+      keptFolders: () => this.life.keptFolders.kept,
       loading: this.life.opening?.status ?? status.loading,
     };
+  }
+
+  get joinStatus(): string {
+    return this.life.joinStatus;
   }
 
   get problems(): readonly Problem[] {

@@ -1,16 +1,18 @@
-// How a node without a cluster becomes a member: it bootstraps a cluster or joins one, as its options or a command say.
+// How a node without a cluster becomes a member: it bootstraps a cluster or joins one, as its options or a command say. A directory
+// that has belonged to a member bootstraps one only on an operator's command (membership/former-member-search.ts).
 
 import { randomHex } from "../base/random.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { isWitness } from "../config/witness-role.ts";
-import type { LifePort } from "../engine/ports/membership-port.ts";
+import type { InitResult } from "../engine/ports/membership-port.ts";
 import type { Done } from "../engine/requests/request.ts";
 import { type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import { witnessErrors } from "../resp/witness-errors.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
 import type { DataDirectory } from "../storage/data-directory.ts";
+import { afterReset, type FormerMember } from "../storage/notes/former-member.ts";
 import type { Identity } from "../storage/notes/identity.ts";
 import type { ClusterClock } from "./agreement/cluster-clock.ts";
 import { credentialsOf, firstSlotsOf } from "./configured.ts";
@@ -20,6 +22,7 @@ import { Bootstrap } from "./membership/bootstrap.ts";
 import { bootstrapLevel } from "./membership/feature-level.ts";
 import { firstState } from "./membership/first-state.ts";
 import type { ForeignCall, ForeignCalls } from "./membership/foreign-calls.ts";
+import { FormerMemberSearch, type SearchCause } from "./membership/former-member-search.ts";
 import { Joiner, type JoinFailure, type JoinRequest } from "./membership/join.ts";
 import { newNodeId, placeProblem, placeRequest } from "./membership/new-node.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
@@ -32,8 +35,6 @@ export interface Prospect {
   readonly clusterId: string;
   readonly nodeId: NodeId;
 }
-
-export type InitResult = ReturnType<LifePort["init"]>;
 
 export interface EmptyNodeOptions extends ClusterNodeOptions {
   readonly clock: ClusterClock;
@@ -58,6 +59,10 @@ export class EmptyNode {
   #prospect: Prospect | null = null;
   #joiner: Joiner | null = null;
   #bootstrap: Bootstrap | null = null;
+  /** Null unless this node is a former member that wants a cluster. */
+  #search: FormerMemberSearch | null = null;
+  /** The request under way is that search's, and gives way to an operator's command. */
+  #isSearchJoining = false;
   /** Answers the pending JOIN. */
   #joined: Done | null = null;
   #lastJoinFailure = "";
@@ -78,13 +83,19 @@ export class EmptyNode {
 
   /** As `RaftStatus.joinStatus`. */
   get joinStatus(): string {
-    if (this.#bootstrap?.isActive !== true) return "";
-    return (
+    const progress =
       this.#joiner?.reason ||
       this.#lastJoinFailure ||
-      this.#bootstrap.waitReason ||
-      "looking for the other nodes"
-    );
+      this.#bootstrap?.waitReason ||
+      "looking for the other nodes";
+    return this.#search?.status(progress) ?? (this.#bootstrap?.isActive === true ? progress : "");
+  }
+
+  /** The member that keeps this directory from bootstrapping a cluster by its options; null if there is none, or the node has a cluster. */
+  get formerMember(): FormerMember | null {
+    const { life } = this.#options;
+    const former = life.isEmpty() ? (life.directory()?.formerMember ?? null) : null;
+    return former?.mayBootstrap === "yes" ? null : former;
   }
 
   /** The ids with which this node will bootstrap a cluster unless it is given others; null once it is joining or a member. */
@@ -101,7 +112,9 @@ export class EmptyNode {
     const joinsOthers = addresses.length > 0 || config.get("bootstrap-expect") > 0;
     const misplaced = placeProblem(this.#options);
     if (misplaced !== null && (config.get("init") || joinsOthers)) throw misplaced;
+    const former = this.formerMember;
     if (config.get("init")) init();
+    else if (former !== null && (joinsOthers || former.mayBootstrap === "no")) this.search("start");
     else if (joinsOthers) this.#startBootstrap(addresses);
     else if (misplaced !== null)
       logger.warning(`No cluster yet, and this node will not create one: ${misplaced.message}`);
@@ -115,19 +128,46 @@ export class EmptyNode {
   /** The node has become a member, or exits. */
   stop(): void {
     this.#bootstrap?.stop();
-    this.#joiner?.cancel();
+    this.#search = null;
+    this.#cancelJoin();
   }
 
   /** The node has left its cluster. */
-  reset(): void {
+  startOver(): void {
     this.#prospect = null;
+    this.#lastJoinFailure = "";
+  }
+
+  /** As `LifePort.reset`. */
+  reset(): boolean {
+    const { config, life } = this.#options;
+    if (!this.#takesCommand()) return false;
+    const former = this.formerMember;
+    if (former === null) return true;
+    life.useDisk(() => life.directory()?.recordFormerMember(afterReset(former)));
+    const followsJoin = this.#search?.cause === "start" && config.get("join").length > 0;
+    this.stop();
+    if (followsJoin) this.search("start");
+    return true;
+  }
+
+  /** Whether the node is free for an operator's command. A former member's own request is cancelled for that, and repeated later. */
+  #takesCommand(): boolean {
+    if (this.#isSearchJoining) this.#cancelJoin();
+    return this.#isIdle;
   }
 
   // ── Bootstrapping ───────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** As `LifePort.init`. */
-  init(clusterId: string | undefined, slots: readonly SlotRange[] | null): InitResult {
-    if (!this.#isIdle) return { error: errors.clusterAlreadyMember };
+  /** As `LifePort.initShard`. */
+  initShard(slots: readonly SlotRange[]): InitResult {
+    if (this.formerMember?.mayBootstrap === "no") return { error: errors.formerMemberBootstrap };
+    return this.init(undefined, slots);
+  }
+
+  /** As `LifePort.init`. Without `slots`, the cluster owns those of the options. */
+  init(clusterId: string | undefined, slots: readonly SlotRange[] | null = null): InitResult {
+    if (!this.#takesCommand()) return { error: errors.clusterAlreadyMember };
     if (!this.#options.config.get("voting")) return { error: errors.nonVotingBootstrap };
     if (isWitness(this.#options.config)) return { error: witnessErrors.bootstrap };
     const misplaced = placeProblem(this.#options);
@@ -137,7 +177,8 @@ export class EmptyNode {
 
   /** For `init` and `bootstrap-expect`. */
   bootstrapByOption(): void {
-    this.#bootstrapCluster(undefined, this.#options.firstSlots);
+    if (this.formerMember === null) this.#bootstrapCluster(undefined, this.#options.firstSlots);
+    else this.search("start");
   }
 
   #bootstrapCluster(clusterId: string | undefined, slots?: readonly SlotRange[] | null): string {
@@ -177,6 +218,7 @@ export class EmptyNode {
     return {
       // A node that waits to be replaced belongs to a cluster, and must not take part in bootstrapping another.
       member: !life.isEmpty(),
+      isFormerMember: this.formerMember !== null,
       isNonVoting: !config.get("voting"),
       isWitness: isWitness(config),
       address: formatAddress(advertised(null)),
@@ -193,14 +235,14 @@ export class EmptyNode {
 
   /** As `LifePort.promiseFounder`. */
   promiseFounder(address: string, gaveWay: readonly string[]): boolean {
-    return this.#isIdle && this.#bootstrap?.promise(address, gaveWay) === true;
+    return this.#isIdle && this.formerMember === null && this.#bootstrap?.promise(address, gaveWay) === true;
   }
 
   // ── Joining ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** As `LifePort.join`. */
   join(addresses: readonly Address[], replacedId: NodeId, done: Done): void {
-    const misplaced = this.#isIdle ? placeProblem(this.#options) : null;
+    const misplaced = this.#takesCommand() ? placeProblem(this.#options) : null;
     if (misplaced !== null) return done(errorFor.dataNearby(misplaced.message));
     const failed = ({ reason }: JoinFailure): void =>
       this.#options.logger.warning(`Joining failed: ${reason}`);
@@ -214,10 +256,35 @@ export class EmptyNode {
     this.#join({ addresses: [address], clusterId, replacedId, failed }, () => undefined);
   }
 
+  /** Lets a former member look for a cluster. After a `removal`, it exits if it may not join again. */
+  search(cause: SearchCause): void {
+    const former = this.formerMember;
+    if (former === null || this.#search !== null) return;
+    const search = new FormerMemberSearch(former, this.#options.config, cause);
+    this.#search = search;
+    this.#lastJoinFailure = "";
+    if (search.isOver) return this.#endSearch(search);
+    this.#startBootstrap(search.addresses);
+    this.#options.logger.warning(`This node has no cluster: ${this.joinStatus}`);
+  }
+
+  #endSearch({ cause }: FormerMemberSearch): void {
+    this.#bootstrap?.stop();
+    if (cause === "start")
+      return this.#options.logger.warning(`This node has no cluster: ${this.joinStatus}`);
+    this.#options.logger.warning(
+      "This node was not removed for dead-member-timeout, so it does not join again, and exits",
+    );
+    this.#options.events.left();
+  }
+
   /** Retried in every round, so each reason for a failure is logged only once. */
   #joinFromBootstrap(members: readonly Address[]): void {
     if (!this.#isIdle) return;
-    const failed = ({ reason }: JoinFailure): void => {
+    const search = this.#search;
+    const failed = ({ reason, refusals }: JoinFailure): void => {
+      search?.refused(refusals);
+      if (search?.isOver === true) return this.#endSearch(search);
       if (reason !== this.#lastJoinFailure) this.#options.logger.warning(`Not joined yet: ${reason}`);
       this.#lastJoinFailure = reason;
     };
@@ -225,8 +292,10 @@ export class EmptyNode {
     const call = this.#lastJoinFailure.includes(errors.nodeIdUsed)
       ? this.#options.life.calls().fromOwnCluster
       : null;
-    const request = { addresses: members, replacedId: noNode, failed };
-    this.#join(call === null ? request : { ...request, clusterId: call.clusterId }, () => undefined);
+    const request = search === null ? { addresses: members, replacedId: noNode } : search.requestFor(members);
+    if (request === null) return;
+    this.#isSearchJoining = search !== null;
+    this.#join({ ...(call !== null && { clusterId: call.clusterId }), ...request, failed }, () => undefined);
   }
 
   #join(wanted: JoinRequest, done: Done): void {
@@ -242,8 +311,7 @@ export class EmptyNode {
     const request = placeRequest(config, nodeId, self, wanted);
     const means = { config, network, clock, logger, credentials, featureLevel };
     this.#joiner = new Joiner({ ...means, request, nodeId, addresses, timeoutMs }, (result) => {
-      this.#joiner = null;
-      this.#isJoining = false;
+      this.#cancelJoin();
       if (result.kind === "failed") {
         failed(result);
         return done(errors.joinFailed);
@@ -253,6 +321,13 @@ export class EmptyNode {
       this.#becomeMember({ clusterId: result.clusterId, nodeId, founder: null, address: self });
       clock.after(joinSettleMs, () => this.answerJoin());
     });
+  }
+
+  #cancelJoin(): void {
+    this.#joiner?.cancel();
+    this.#joiner = null;
+    this.#isJoining = false;
+    this.#isSearchJoining = false;
   }
 
   /** JOIN is answered when this node is a voter, or after `joinSettleMs`, because a large log takes long to copy. */

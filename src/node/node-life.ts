@@ -11,10 +11,16 @@
 //   (corrupt files) ──────removed meanwhile─────────────────────┘
 //
 // A member whose disk has been restored goes to `replacing` while it runs, or to `diverged`, from where the operator sends it there.
-// A node that leaves at its own client's request is uninitialized again, once its files are archived.
+// A node that leaves at its own client's request is uninitialized again, once its files are archived. So is a removed node of `processes`,
+// which no supervisor would restart: it asks to join again, and exits only if the cluster refuses that.
 
-import type { LifePort } from "../engine/ports/membership-port.ts";
-import { EmptyNode, type InitResult, type Prospect } from "./empty-node.ts";
+import type { InitResult, LifePort } from "../engine/ports/membership-port.ts";
+import { afterReset, type FormerMember } from "../storage/notes/former-member.ts";
+import type { FormerHistory } from "../storage/set-aside-files.ts";
+import { type HistoryVerdict, judgeHistory } from "./agreement/former-history.ts";
+import { EmptyNode, type Prospect } from "./empty-node.ts";
+import { KeptFolders } from "./kept-folders.ts";
+import { joinTextOf } from "./membership/former-member-search.ts";
 import { roleProblem } from "./witness/role-check.ts";
 import { LeaderHistory } from "./leader-history.ts";
 import { assert } from "../base/assert.ts";
@@ -46,6 +52,7 @@ export class NodeLife implements LifePort {
   readonly leaders = new LeaderHistory();
   readonly clock: ClusterClock;
   readonly lostPlace: LostPlace;
+  readonly keptFolders: KeptFolders;
   readonly process: string;
 
   readonly #options: ClusterNodeOptions;
@@ -56,7 +63,9 @@ export class NodeLife implements LifePort {
   #member: ClusterMember | null = null;
   #state: Exclude<NodeState, "joining"> = "uninitialized";
   #replacement: Replacement | null = null;
-  isLeaving = false;
+  #isLeaving = false;
+  /** CLUSTER RESET has arrived while the node was leaving. */
+  #isReset = false;
   /** Answers the pending request to leave; null if the process is to exit after its removal. */
   #left: Done | null = null;
   /** Unsubscribes the member from changes of options. */
@@ -80,6 +89,7 @@ export class NodeLife implements LifePort {
         created: () => this.#openMember(),
       },
     });
+    this.keptFolders = new KeptFolders({ ...this.#options, life: this, opened: () => this.#directory });
     const node: PlaceTaker = {
       standing: () => this.#standing,
       clusterId: () => this.clusterId,
@@ -87,7 +97,8 @@ export class NodeLife implements LifePort {
       join: (call, failed) => this.#empty.takePlace(call, failed),
       leave: (done) => {
         this.#left = done;
-        this.#archive();
+        // A cluster that has no keys and never had another member cannot be missed, so `init` may bootstrap it again.
+        this.#archive(this.#standing === "unused" ? "yes" : "no");
       },
     };
     this.lostPlace = new LostPlace({ ...options, node });
@@ -134,6 +145,11 @@ export class NodeLife implements LifePort {
     return this.#empty.joinStatus;
   }
 
+  /** As `RaftStatus.formerMember`. */
+  get formerMember(): FormerMember | null {
+    return this.joinStatus === "" ? null : this.#empty.formerMember;
+  }
+
   /** Null unless the node has diverged. */
   get lostWrites(): Replacement["lostWrites"] {
     return this.#replacement?.lostWrites ?? null;
@@ -141,10 +157,11 @@ export class NodeLife implements LifePort {
 
   get #standing(): ReturnType<PlaceTaker["standing"]> {
     const member = this.#member;
-    if (member === null) return this.state === "uninitialized" ? "empty" : "other";
+    if (this.state === "uninitialized") return this.#empty.formerMember === null ? "empty" : "former";
+    if (member === null) return "other";
     const { databases, shard } = member.replica.stateMachine.keyspace;
     const isAlone = member.raft.membership.usedIds.length === 1 && (shard?.remoteShards.size ?? 0) === 0;
-    if (!isAlone || member.isLoading || this.isLeaving) return "other";
+    if (!isAlone || member.isLoading || this.#isLeaving) return "other";
     return databases.some(({ size }) => size > 0) ? "alone" : "unused";
   }
 
@@ -185,6 +202,7 @@ export class NodeLife implements LifePort {
   #resume(directory: DataDirectory): void {
     const { config, logger } = this.#options;
     this.#directory = directory;
+    this.keptFolders.changed();
     const { files, damage, replacement } = directory;
     if (damage !== null || replacement !== null) return this.#startReplacement(directory);
     if (files !== null) {
@@ -224,6 +242,7 @@ export class NodeLife implements LifePort {
   stop(): void {
     this.#opening?.cancel();
     this.lostPlace.stop();
+    this.keptFolders.stop();
     this.#empty.stop();
     this.#replacement?.stop();
     const member = this.#member;
@@ -244,6 +263,7 @@ export class NodeLife implements LifePort {
       this.#member = this.#newMember(files);
     });
     this.#state = "up";
+    this.keptFolders.changed();
     this.#member?.begin();
     events.changed();
   }
@@ -297,36 +317,61 @@ export class NodeLife implements LifePort {
   /** As `MembershipPort.leave`; `remove` has the other members, if there are any, remove this node. */
   leave(remove: (done: Done) => void, done: Done): void {
     const member = this.#member;
-    if (member === null || this.isLeaving || this.#left !== null) return done(errors.leavingAlready);
+    if (member === null || this.#isLeaving || this.#left !== null) return done(errors.leavingAlready);
     this.#left = done;
     if (member.members.length === 1) return this.#leave();
     remove((error) => {
-      if (error === null || this.isLeaving) return;
+      if (error === null || this.#isLeaving) return;
       this.#left = null;
       done(error);
     });
   }
 
   #leave(): void {
-    if (this.isLeaving) return;
-    this.isLeaving = true;
+    if (this.#isLeaving) return;
+    this.#isLeaving = true;
     const { clock, logger } = this.#options;
-    const next = this.#left === null ? "it exits" : "it can join another cluster";
+    const ifRemoved = this.#mayRejoinInProcess ? "it joins again if it had timed out" : "it exits";
+    const next = this.#left === null ? ifRemoved : "it can join another cluster";
     logger.warning(`This node is no longer a member of its cluster: its files are archived, then ${next}`);
     const hasOthers = (this.#member?.members.length ?? 0) > 1;
     // Wait so that the reply to the removing command, and the commit index for the other members, are sent first.
-    clock.after(hasOthers || this.#left === null ? leaveDelayMs : 0, () => this.#archive());
+    clock.after(hasOthers || this.#left === null ? leaveDelayMs : 0, () =>
+      this.#archive(this.#isReset ? "by-command" : "no"),
+    );
   }
 
-  #archive(): void {
-    const { logger, events } = this.#options;
+  /** The other nodes of `processes` keep their host running, so its supervisor would not start this one again. */
+  get #mayRejoinInProcess(): boolean {
+    const raft = this.#member?.raft;
+    const isByOperator = raft?.isRemoved === true && raft.membership.timedOutIds?.includes(raft.id) !== true;
+    return this.#options.config.get("processes") > 1 && !isByOperator && !this.#isReset;
+  }
+
+  #archive(mayBootstrap: FormerMember["mayBootstrap"]): void {
+    const { config, logger } = this.#options;
+    const member = this.#member;
+    const left = this.#left;
+    if (member === null) return;
+    const mayRejoin = this.#mayRejoinInProcess;
+    const peers = left === null && !this.#isReset ? member.members.filter(({ id }) => id !== member.id) : [];
+    const others = peers.map((peer) => member.transport.addressOf(peer.id) ?? peer);
     this.#stopMember();
     this.#useDisk(() => {
-      const path = this.#directory?.archive();
+      this.#directory?.checkpoint(member.raft.commitIndex);
+      const path = this.#directory?.archive({ others, join: joinTextOf(config), mayBootstrap });
       logger.notice(`Files of the former member are in ${path}`);
-      if (this.#left === null) events.left();
-      else this.#startOver(this.#left);
+      if (left === null) return this.#removed(mayRejoin);
+      this.#startOver();
+      left(null);
     });
+  }
+
+  /** The files of a removed node have been put aside. */
+  #removed(mayRejoin: boolean): void {
+    if (!mayRejoin) return this.#options.events.left();
+    this.#startOver();
+    this.#empty.search("removal");
   }
 
   #stopMember(): void {
@@ -337,16 +382,27 @@ export class NodeLife implements LifePort {
     this.#forgetOptions = () => undefined;
   }
 
-  #startOver(done: Done): void {
+  #startOver(): void {
     const { config, events } = this.#options;
     config.markPartOfCluster(false);
     config.follow(new Map());
+    this.keptFolders.changed();
     this.#left = null;
-    this.#empty.reset();
+    this.#empty.startOver();
     this.#state = "uninitialized";
-    this.isLeaving = false;
+    this.#isLeaving = false;
+    this.#isReset = false;
     events.changed();
-    done(null);
+  }
+
+  reset(): boolean {
+    if (!this.#isLeaving) return this.#empty.reset();
+    this.#isReset = true;
+    const directory = this.#directory;
+    // A removed node waits for redis-cli after it has archived its files.
+    const former = directory?.files === null ? directory.formerMember : null;
+    if (former !== null) this.#useDisk(() => directory?.recordFormerMember(afterReset(former)));
+    return true;
   }
 
   // ── Replacing a corrupt node ───────────────────────────────────────────────────────────────────────────────────
@@ -362,7 +418,10 @@ export class NodeLife implements LifePort {
           this.#replacement = null;
           this.#openMember();
         },
-        removed: () => this.#options.events.left(),
+        removed: () => {
+          this.#replacement = null;
+          this.#removed(this.#mayRejoinInProcess);
+        },
       },
     });
     this.#state = this.lostWrites === null ? "replacing" : "diverged";
@@ -373,7 +432,7 @@ export class NodeLife implements LifePort {
   #stopForHistory(files: NodeFiles, fault: HistoryFault): void {
     const { events } = this.#options;
     const directory = this.#directory;
-    if (this.#member === null || directory?.files !== files || this.isLeaving) return;
+    if (this.#member === null || directory?.files !== files || this.#isLeaving) return;
     const { membership } = this.#member.raft;
     this.#stopMember();
     this.#useDisk(() => {
@@ -415,8 +474,12 @@ export class NodeLife implements LifePort {
 
   // ── Becoming a member ───────────────────────────────────────────────────────────────────────────────────────────
 
-  init(clusterId: string | undefined, slots: readonly SlotRange[] | null = null): InitResult {
-    return this.#empty.init(clusterId, slots);
+  init(clusterId: string | undefined): InitResult {
+    return this.#empty.init(clusterId);
+  }
+
+  initShard(slots: readonly SlotRange[]): InitResult {
+    return this.#empty.initShard(slots);
   }
 
   /** As `EmptyNode.prospect`. */
@@ -426,6 +489,10 @@ export class NodeLife implements LifePort {
 
   join(addresses: readonly Address[], replacedId: NodeId, done: Done): void {
     this.#empty.join(addresses, replacedId, done);
+  }
+
+  compareHistory(former: FormerHistory): HistoryVerdict {
+    return this.#member === null ? "unchecked" : judgeHistory(this.#member, this.clusterId, former);
   }
 
   bootstrapFields(): readonly string[] {

@@ -76,7 +76,7 @@ export function raftStatusOf(
     votingNodeCount: members.filter(({ voting }) => voting).length,
     witnessCount: witnessCountOf(members),
     ...noCopies,
-    joinStatus: "",
+    ...nothingPending,
     peers: member === null ? [] : peersOf(member, nowMs),
     loading: member?.loadingStatus ?? null,
     halt: replica?.guard.halt ?? null,
@@ -271,3 +271,6 @@ function searchStatusOf(keyspace: Keyspace): KeyspaceStatus["search"] {
       .map(({ name }) => describedName(name)),
   };
 }
+
+/** The node's life cycle fills these in. */
+const nothingPending = { joinStatus: "", formerMember: null, keptFolders: () => [] } as const;

@@ -3,8 +3,10 @@
 
 import type { LongWait } from "../engine/requests/request.ts";
 import type { PrefixCounts } from "../keyspace/prefix-use.ts";
+import type { FormerMember } from "../storage/notes/former-member.ts";
 import type { ArchiveStatus } from "./archiving/archive-progress.ts";
 import type { CrossShardStatus } from "./coordination/cross-shard/status.ts";
+import type { KeptFolder } from "./kept-folders.ts";
 import type { LeaderHistory } from "./leader-history.ts";
 import type { NamedCommand } from "./replica/command-failure.ts";
 import type { LoadingStatus } from "./replica/data-loading.ts";
@@ -125,6 +127,10 @@ export interface RaftStatus {
   readonly droppedForIds: readonly NodeId[];
   /** Why a node that is looking for its cluster has none yet; "" on any other. */
   readonly joinStatus: string;
+  /** Null unless the node waits for a cluster, and bootstraps none because its directory belonged to that member. */
+  readonly formerMember: Pick<FormerMember, "nodeId" | "others"> | null;
+  /** A function, because it reads the directory. */
+  readonly keptFolders: () => readonly KeptFolder[];
   /** Every member but this node. */
   readonly peers: readonly PeerStatus[];
   /** Null when this node has its data, or is to have none. */

@@ -344,6 +344,8 @@ export const errors = {
   nodeIdUsed: "ERR node id has already been used in this cluster",
   nodeIdUnknown: "ERR node id does not exist",
   nodeIdRemoved: "ERR node id has been removed from this cluster",
+  formerMemberBootstrap:
+    "ERR this node was a member of a cluster, so this command bootstraps no new one: send it CLUSTER RESET first",
   founderRefused: "ERR this node gave its bootstrap vote to another node, or is already in a cluster",
   lastVoter: "ERR the last voting node cannot be removed or demoted while the cluster has other members",
   nonVotingBootstrap: "ERR this node has voting no, so it can only join a cluster",

@@ -15,16 +15,18 @@
 //   node.new/         the same, being made: never used, removed at the next start
 //   promise           before that: which node it has promised to join (founder-promise.ts)
 //   replacement       the files in `node/` are damaged: by which new node this one is to be replaced (replacement-note.ts)
-//   removed-<id>/     what `node/` was before node <id> was removed from its cluster; nothing here reads it
+//   former-member     the last node that has left this directory, which bootstraps no cluster by itself (former-member.ts)
+//   removed-<id>/     what `node/` was before node <id> was removed from its cluster
 //   damaged-<id>/     the same of a node that was replaced because its files were damaged
 //   diverged-<id>/    the same of one that has writes which its cluster has lost
 //   recovered-<id>/   the same of one whose data a new cluster was founded with
-//   successor-<id>/   the files of that cluster's founder, complete: they take the place of node <id>'s, and a start that
+//   discarded/        one of those four, while it is being deleted (node/kept-folders.ts); removed at the next start
+//   successor-<id>/   the files of a new cluster's founder, complete: they take the place of node <id>'s, and a start that
 //                     finds them here finishes that
 //
 // Whether the node belongs to a cluster is one question to the directory, "is there a `node`", and each change of the
-// answer is one rename followed by a sync: a crash leaves the node either as it was or as it was to become. Nothing in
-// here is ever deleted but `node.new` and notes that have served.
+// answer is one rename followed by a sync: a crash leaves the node either as it was or as it was to become. This
+// file deletes nothing but `node.new`, `discarded` and notes that have served.
 //
 // A replacement takes four such changes, and each state between two of them says what comes next:
 //
@@ -39,10 +41,12 @@
 import { assert } from "../base/assert.ts";
 import { completed, type Sliced } from "../base/slices.ts";
 import { type LogIndex, type Membership, type NodeId, noNode } from "../raft/types.ts";
-import { type Disk, DiskError, type DiskLock, type SyncEnded } from "./disk/disk.ts";
+import { type Disk, DiskError, type DiskLock, failureOf, type SyncEnded } from "./disk/disk.ts";
 import { DiskReserve, lastResortBytes } from "./disk/disk-reserve.ts";
 import { hardStateOutdated, isDamage, StorageError } from "./errors.ts";
+import { type FormerMember, unknownMember, writeFormerMember } from "./notes/former-member.ts";
 import { founderPromisePath, readFounderPromise, writeFounderPromise } from "./notes/founder-promise.ts";
+import { discardedName, formerMemberIn, type SetAsideKind } from "./set-aside.ts";
 import { type FoundingState, writeFoundingState } from "./snapshots/founding-state.ts";
 import { HardStateFile } from "./notes/hard-state.ts";
 import { type Identity, identityPath, readIdentity, writeIdentity } from "./notes/identity.ts";
@@ -110,6 +114,9 @@ export interface NodeFiles {
   readonly recovery: RecoveryReport;
 }
 
+/** What a node that leaves its cluster records for later starts. */
+export type Leaving = Omit<FormerMember, "clusterId" | "nodeId">;
+
 /** A data directory that this process has to itself; see the file's header. */
 export class DataDirectory {
   readonly path: string;
@@ -118,6 +125,7 @@ export class DataDirectory {
   readonly #reserve: DiskReserve;
   #files: NodeFiles | null = null;
   #founderPromise = "";
+  #formerMember: FormerMember | null = null;
   #damage: DamagedNode | null = null;
   #replacement: ReplacementNote | null = null;
 
@@ -150,6 +158,9 @@ export class DataDirectory {
       directory.#finishSuccession();
       const names = disk.list(path);
       if (names.includes(unfinishedName)) disk.remove(`${path}/${unfinishedName}`);
+      // The node can run with it.
+      if (names.includes(discardedName)) failureOf(() => disk.remove(`${path}/${discardedName}`));
+      directory.#formerMember = formerMemberIn(disk, path);
       // Kept, but not removed before a crash: it must not bind the node that comes after this one.
       if (names.includes(nodeName)) disk.remove(founderPromisePath(path));
       directory.#readReplacement();
@@ -179,6 +190,17 @@ export class DataDirectory {
   /** The address of the node that this one, still without cluster, has promised to join; "" when none. */
   get founderPromise(): string {
     return this.#founderPromise;
+  }
+
+  /** The last node that has left this directory; null if none has. */
+  get formerMember(): FormerMember | null {
+    return this.#formerMember;
+  }
+
+  /** Durable on return. Throws DiskError. */
+  recordFormerMember(member: FormerMember): void {
+    writeFormerMember(this.#options.disk, this.path, member);
+    this.#formerMember = member;
   }
 
   /** Promises, durably on return, to join the cluster that the node at `founder` founds. Throws DiskError. */
@@ -227,12 +249,14 @@ export class DataDirectory {
    * Closes the node's files and puts them aside as `removed-<id>`, durably: the next start finds a node without cluster.
    * Nothing is deleted. Returns the new path. For a node that was removed from its cluster.
    */
-  archive(): string {
+  archive(leaving: Leaving = unknownMember): string {
     const files = this.#files;
     if (files === null) throw new Error("there is no node here to archive");
     this.#closeNode();
     this.#reserve.remove();
-    return this.#putAside("removed", files.identity.nodeId);
+    const { clusterId, nodeId } = files.identity;
+    this.recordFormerMember({ ...leaving, clusterId, nodeId });
+    return this.#putAside("removed", nodeId);
   }
 
   /**
@@ -292,9 +316,12 @@ export class DataDirectory {
   }
 
   /** The damaged node is no member any more and nobody takes its place: the next start finds a node without cluster. */
-  giveUpReplacement(): string | null {
+  giveUpReplacement(join = ""): string | null {
+    const note = this.#noted();
+    const { clusterId, oldId: nodeId, others } = note;
     this.#reserve.remove();
-    const keptAt = this.#putDamagedAside(this.#noted());
+    this.recordFormerMember({ clusterId, nodeId, others, join, mayBootstrap: "no" });
+    const keptAt = this.#putDamagedAside(note);
     this.#removeReplacement();
     return keptAt;
   }
@@ -327,7 +354,7 @@ export class DataDirectory {
     this.#replacement = null;
   }
 
-  #putAside(what: "removed" | "damaged" | "diverged" | "recovered", id: NodeId): string {
+  #putAside(what: SetAsideKind, id: NodeId): string {
     const { disk } = this.#options;
     const taken = disk.list(this.path);
     let name = `${what}-${id}`;

@@ -8,7 +8,10 @@ import { problems } from "../base/problems.ts";
 export type JudgedNode = Pick<
   ClusterPort,
   "hasCaughtUp" | "isWitness" | "leaderError" | "problems" | "stateError"
->;
+> & {
+  /** As `RaftStatus.joinStatus`. */
+  readonly joinStatus?: string;
+};
 
 export interface Verdict {
   readonly isWell: boolean;
@@ -24,7 +27,8 @@ export const shuttingDown: Verdict = { isWell: false, text: "not ready: this nod
  */
 export function readiness(node: JudgedNode, followerMode: OptionValue<"follower-mode">): Verdict {
   const error = node.stateError() ?? node.leaderError();
-  if (error?.startsWith("MOVED ") === false) return { isWell: false, text: `not ready: ${error}` };
+  const cause = node.joinStatus ? `; this node waits to join a cluster: ${node.joinStatus}` : "";
+  if (error?.startsWith("MOVED ") === false) return { isWell: false, text: `not ready: ${error}${cause}` };
   const problem = node.problems.find((name) => !problems[name].isReady);
   if (problem !== undefined)
     return { isWell: false, text: `not ready: this node ${problems[problem].text}; run vlot doctor` };

@@ -36,8 +36,22 @@ test("each node has ports, addresses and a folder of its own, and all else in co
 
 test("a node that has had the directory for itself stays there, as the first", () => {
   expect(linesOf(["--processes", "2"], ["/d"])).toEqual([
-    "run-node 1 --processes=2 --port=6379 --dir=/d",
+    "run-node 1 --processes=2 --port=6379 --dir=/d --new-beside-data=yes",
     "run-node 0 --processes=2 --port=6380 --dir=/d/shard-2 --new-beside-data=yes",
+  ]);
+});
+
+test("the first node keeps the directory that it has left its shard in, unless it has got another since", () => {
+  const argv = ["--processes", "2", "--dir", "/d"];
+  const firstDirectory = (...taken: string[]) => {
+    const disk = diskWithDataIn(taken);
+    disk.makeDirectory("/d/removed-7");
+    return planNodes(argv, served(argv).config, disk)[0]?.directory;
+  };
+  expect([firstDirectory(), firstDirectory("/d/shard-2"), firstDirectory("/d/shard-1")]).toEqual([
+    "/d",
+    "/d",
+    "/d/shard-1",
   ]);
 });
 

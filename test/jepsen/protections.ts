@@ -186,7 +186,7 @@ export const protections: readonly Protection[] = [
     edits: [
       {
         file: "node/node-life.ts",
-        find: "const path = this.#directory?.archive();",
+        find: "const path = this.#directory?.archive({ others, join: joinTextOf(config), mayBootstrap });",
         replace: "const path = this.#directory?.path;",
       },
     ],

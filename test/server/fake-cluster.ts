@@ -59,6 +59,14 @@ export class FakeCluster implements ClusterPort, StatusSource {
     return { clusterId: clusterId ?? this.clusterId };
   }
 
+  initShard(slots: readonly SlotRange[]) {
+    return this.init(undefined, slots);
+  }
+
+  reset(): boolean {
+    return this.isLeaving || this.prospect !== null;
+  }
+
   join(
     addresses: readonly { host: string; port: number }[],
     replacedId: number,
@@ -365,6 +373,8 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     slowWitnessIds: [],
     droppedForIds: [],
     joinStatus: "",
+    formerMember: null,
+    keptFolders: () => [],
     peers: [
       {
         position: 1,

@@ -141,7 +141,10 @@ describe("checkDirectory()", () => {
     expect(readFileSync(join(path, "LOCK"), "latin1")).toBe(pid);
     const shared = new ReadOnlyDisk().lock(join(path, "LOCK"));
     expect(codeOf(() => open(path))).toBe("DIRECTORY_LOCKED");
-    expect(check(path).findings.map(({ text }) => text)).toEqual([expect.stringContaining("archived files")]);
+    expect(check(path).findings.map(({ text }) => text)).toEqual([
+      expect.stringContaining("bootstraps no cluster by itself"),
+      expect.stringContaining("archived files"),
+    ]);
     shared?.release();
     open(path).close();
   });

@@ -188,6 +188,17 @@ describe("decodeMembership()", () => {
     expect(decodeMembership(encodeMembership(membership))).toEqual(membership);
   });
 
+  test("gives back the members that have timed out, also beside a skip or a reset of the time", () => {
+    for (const more of [
+      {},
+      { skip: { index: 5, position: 1 } },
+      { timeReset: { fromMs: 9, keepsTtls: true } },
+    ]) {
+      const membership = { members: [], usedIds: [7, 8], level: 18, timedOutIds: [8, 7], ...more };
+      expect(decodeMembership(encodeMembership(membership))).toEqual(membership);
+    }
+  });
+
   test("gives back what encodeMembership() took, however large", () => {
     expect(decodeMembership(encodeMembership(someMembership))).toEqual(someMembership);
     const usedIds = Array.from({ length: 70_000 }, (_, i) => i * 3 + 1);

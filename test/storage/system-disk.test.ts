@@ -9,6 +9,7 @@ import {
   readlinkSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,6 +19,7 @@ import { DataDirectory } from "../../src/storage/data-directory.ts";
 import { Log } from "../../src/storage/log/log.ts";
 import { ReadOnlyDisk } from "../../src/storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../../src/storage/disk/system-disk.ts";
+import { deleteFolder } from "../../src/storage/set-aside-files.ts";
 import { until } from "../support/until.ts";
 import { bodyText, codeOf, commandEntry, logOptions, textOf } from "./log-fixture.ts";
 
@@ -269,6 +271,19 @@ test("DataDirectory works on the real disk", () => {
   const again = DataDirectory.open(options);
   expect(again.files?.log.lastIndex).toBe(1);
   again.archive();
-  expect(disk.list(options.path)).toEqual(["LOCK", "removed-5"]);
+  expect(disk.list(options.path)).toEqual(["LOCK", "former-member", "removed-5"]);
   again.close();
+});
+
+test("deleteFolder() leaves the targets of symbolic links alone", async () => {
+  const path = mkdtempSync(join(root, "links-"));
+  for (const folder of ["removed-5/log", "tier"]) {
+    disk.makeDirectory(join(path, folder));
+    writeFileSync(join(path, folder, "file"), "bytes");
+  }
+  symlinkSync(join(path, "tier"), join(path, "removed-5/tier"));
+  symlinkSync(join(path, "tier/file"), join(path, "removed-5/users"));
+  const deletion = deleteFolder(disk, path, "removed-5");
+  await until("the deletion", () => deletion.next().done === true);
+  expect([disk.list(path), readFileSync(join(path, "tier/file"), "utf8")]).toEqual([["tier"], "bytes"]);
 });

@@ -189,6 +189,9 @@ async function formShard(session: ShardSession, nodes: readonly Address[], model
   const first = nodes[Math.max(0, areNew.indexOf(false))]!;
   await session.retried(async () => {
     const { host, port } = await leaderAmong(session, model.nodes);
+    // A node that was removed from a cluster begins a shard only after a reset.
+    if ((await infoOf(session, first)).get("raft_former_node_id") !== "")
+      await session.ask(first, ["CLUSTER", "RESET"]);
     await session.ask(first, ["CLUSTER", "MEET", host, String(port)]);
   });
   for (const node of nodes)

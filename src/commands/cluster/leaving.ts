@@ -183,11 +183,15 @@ const reset = localCommand({
     const word = args[2]?.toLowerCase() ?? "soft";
     if (args.length > 3 || (word !== "soft" && word !== "hard")) return reply.error(errors.syntax);
     // redis-cli sends RESET to the node that it has just removed with FORGET.
-    if (cluster.life.isLeaving || cluster.prospect !== null) return reply.ok();
+    if (cluster.life.reset()) return reply.ok();
     const { keyspace } = cluster;
     const error = cluster.stateError() ?? (cluster.isLoading || keyspace === null ? errors.loading : null);
     if (error !== null || keyspace === null) return reply.error(error ?? errors.noCluster);
-    const done = outcomeLater(client);
+    const answer = outcomeLater(client);
+    const done: Done = (failure) => {
+      if (failure === null) cluster.life.reset();
+      answer(failure);
+    };
     if (cluster.slots().length > 1) return cluster.membership.leave(done);
     if (keyspace.databases.some(({ size }) => size > 0)) return done(shardErrors.resetWithKeys);
     const { shard } = keyspace;

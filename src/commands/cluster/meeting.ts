@@ -78,7 +78,7 @@ export function meetUntilDone(
     }
     const own = introductionOf(cluster);
     if (own === null) {
-      const initialized = cluster.prospect === null ? null : cluster.life.init(undefined, []);
+      const initialized = cluster.prospect === null ? null : cluster.life.initShard([]);
       return again(initialized !== null && "error" in initialized ? initialized.error : errors.loading);
     }
     const write = (call: readonly string[], then: (answer: ReplyValue | null) => void): void => {

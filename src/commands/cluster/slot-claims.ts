@@ -53,7 +53,7 @@ function add(context: LocalContext, words: readonly string[]): void {
   const slots = slotsIn(words);
   if (typeof slots === "string") return reply.error(slots);
   if (cluster.prospect !== null) {
-    const initialized = cluster.life.init(undefined, slots);
+    const initialized = cluster.life.initShard(slots);
     if ("error" in initialized) return reply.error(initialized.error);
     return awaitService(context, outcomeLater(client));
   }

@@ -1,6 +1,7 @@
 // RAFT.BOOTSTRAP: what nodes with empty directories say to each other before there is a cluster, so that exactly one of
-// them founds it. The protocol is told in `node/membership/bootstrap.ts`.
+// them founds it. The protocol is told in `node/membership/bootstrap.ts`. COMPARE is from a node that has yet to get its data (`node/kept-folders.ts`).
 
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { isWord } from "./arguments.ts";
@@ -10,9 +11,10 @@ const bootstrap = localCommand({
   ...raftFacts,
   name: "raft.bootstrap",
   summary:
-    "Internal: reports this node's bootstrap state to another node, or grants that node a bootstrap vote.",
+    "Internal: reports this node's bootstrap state to another node, grants that node a bootstrap vote, or compares its old log.",
   internal: true,
-  syntax: "operation=<STATE | MEET <address nonce> | PROMISE <founder-address [address-that-gave-way...]>>",
+  syntax: `operation=<STATE | MEET <address nonce> | PROMISE <founder-address [address-that-gave-way...]> |
+    COMPARE <cluster-id node-id:int index:int term:int checksum:int>>`,
   isAllowedForNodes: true,
   run({ reply, cluster, server }, args) {
     const word = args[1] as string;
@@ -25,6 +27,11 @@ const bootstrap = localCommand({
       if (cluster.life.promiseFounder(args[2] as string, args.slice(3)))
         reply.simple(`OK ${Math.floor(server.wallMicros() / 1000)}`);
       else reply.error(errors.founderRefused);
+    } else if (isWord(word, "compare") && args.length === 7) {
+      const numbers = args.slice(3).map((text) => parseSafeInteger(text) ?? -1);
+      const [nodeId = 0, index = 0, term = 0, crc = 0] = numbers;
+      if (numbers.some((number) => number < 0)) reply.error(errors.invalidArgument);
+      else reply.simple(cluster.life.compareHistory({ clusterId: args[2]!, nodeId, index, term, crc }));
     } else {
       reply.error(errorFor.wrongArity("raft.bootstrap"));
     }

@@ -82,7 +82,7 @@ const introduce = localCommand({
     if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
     const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;
     if (args[1] === "begin" && cluster.clusterId === "" && !isToJoin) {
-      const initialized = cluster.life.init(undefined, []);
+      const initialized = cluster.life.initShard([]);
       return "error" in initialized ? reply.error(initialized.error) : reply.ok();
     }
     const own = introductionOf(cluster);

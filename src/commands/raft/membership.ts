@@ -83,6 +83,7 @@ const node = localCommand({
     else if (isWord(word, "promote") || isWord(word, "demote")) runSetVoting(context, args);
     else if (isWord(word, "handover")) runHandover(context, args);
     else if (asksForPlace(word, "replace")) runReplace(context, args);
+    else if (asksForPlace(word, "rejoin") && args.length === 7) runRejoin(context, args);
     else reply.error(errors.nodeSupports);
   },
 });
@@ -162,6 +163,21 @@ function runReplace(context: LocalContext, args: readonly string[]): void {
     { id: by, ...address, ...roleIn(args) },
     placeLater(context.client),
   );
+}
+
+/** A former member asks for a new place, with the arguments of REPLACE. Only nodes send this. */
+function runRejoin(context: LocalContext, args: readonly string[]): void {
+  const { client, cluster: port, config, reply } = context;
+  if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+  if (args[5] !== port.clusterId) return reply.error(errors.otherClusterId);
+  const formerId = parseNodeId(args[2]!, 1);
+  const id = parseNodeId(args[3]!, 1);
+  if (formerId === null || id === null) return reply.error(errors.nodeIdInvalid);
+  const address = parseAddress(args[4]!);
+  if (address === null) return reply.error(errors.nodeAddressInvalid);
+  const error = port.membership.rejoinError(formerId) ?? joinerError(context, args.slice(5));
+  if (error !== null) return reply.error(error);
+  port.membership.addNode({ id, ...address, ...roleIn(args) }, placeLater(client));
 }
 
 /** As for REPLACE: a node that asks for itself names the cluster that it means. */

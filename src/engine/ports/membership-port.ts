@@ -26,6 +26,8 @@ export interface MembershipPort {
   ): void;
   /** Why a node at `address` may not ask for the place of member `id`: that member still answers. Null if it may. */
   claimError(id: number, address: { readonly host: string; readonly port: number }): string | null;
+  /** Why the former member `id` may not join again by itself; null if it was removed for `dead-member-timeout`. */
+  rejoinError(id: number): string | null;
   usedNodeIds(): readonly number[];
   /** Node `id` is shutting down. `done` gets null if it may exit, because a spare has its vote or none can take it. A follower asks its leader. */
   handOverVote(id: number, done: (error: string | null) => void): void;
@@ -54,18 +56,17 @@ export interface NewNode {
   readonly isWitness?: true;
 }
 
+/** The id of the new cluster, or the error reply. */
+export type InitResult = { readonly clusterId: string } | { readonly error: string };
+
 /** How a node without a cluster bootstraps or joins one. */
 export interface LifePort {
-  /** This node was removed from its cluster: it puts its files aside and ends. */
-  readonly isLeaving: boolean;
-  /**
-   * Bootstraps a cluster that owns `slots`, or all slots if none are given. `clusterId` is undefined for a random one. Answers
-   * with the cluster's id or an error text.
-   */
-  init(
-    clusterId: string | undefined,
-    slots?: readonly SlotRange[] | null,
-  ): { readonly clusterId: string } | { readonly error: string };
+  /** RAFT.CLUSTER INIT: bootstraps a cluster. `clusterId` is undefined for a random one. */
+  init(clusterId: string | undefined): InitResult;
+  /** Bootstraps a shard that owns `slots`, for a command that needs one. A former member refuses that until it has been reset. */
+  initShard(slots: readonly SlotRange[]): InitResult;
+  /** For CLUSTER RESET on a node that is leaving or has no cluster: it forgets its former cluster. False on any other node. */
+  reset(): boolean;
   /** `replacedId` is the member whose place this node is to take; 0 for a place of its own. */
   join(
     addresses: readonly { host: string; port: number }[],
@@ -78,6 +79,14 @@ export interface LifePort {
   rejoin(done: (error: string | null) => void): void;
   /** This node's state, for nodes that search for a cluster or want to bootstrap one (RAFT.BOOTSTRAP STATE). */
   bootstrapFields(): readonly string[];
+  /** Whether this node has the committed entries of a former member, up to the given one: `covered`, or why its files should be kept. */
+  compareHistory(former: {
+    clusterId: string;
+    nodeId: number;
+    index: number;
+    term: number;
+    crc: number;
+  }): string;
   /** Another empty node names itself. Returns the addresses and nonces, in turn, of the empty nodes that this one has heard of. */
   meet(address: string, nonce: string): readonly string[];
   /**

@@ -5,6 +5,8 @@ export interface BootstrapState {
   readonly member: boolean;
   /** It has `voting no`: it neither bootstraps a cluster nor counts among the expected nodes. */
   readonly isNonVoting?: boolean;
+  /** It was a member of a cluster, which may still run: it neither bootstraps another nor counts among the expected nodes. */
+  readonly isFormerMember?: boolean;
   /** It counts among the expected nodes, but does not bootstrap the cluster itself. */
   readonly isWitness?: boolean;
   /** Where it is reached, `host:port`. */
@@ -21,7 +23,8 @@ export interface BootstrapState {
 export function bootstrapFields(state: BootstrapState): readonly string[] {
   const { member, address, nonce, clusterName, promisedTo } = state;
   const empty = state.isNonVoting === true ? "non-voting" : state.isWitness === true ? "witness" : "empty";
-  return [member ? "member" : empty, address, nonce, clusterName, promisedTo];
+  const standing = member ? "member" : state.isFormerMember === true ? "former-member" : empty;
+  return [standing, address, nonce, clusterName, promisedTo];
 }
 
 /** Null unless `fields` are such an answer. */
@@ -30,6 +33,7 @@ export function bootstrapStateOf(fields: readonly string[]): BootstrapState | nu
   const [standing = "", address = "", nonce = "", clusterName = "", promisedTo = ""] = fields;
   const roles = {
     member: standing === "member",
+    isFormerMember: standing === "former-member",
     isNonVoting: standing === "non-voting",
     isWitness: standing === "witness",
   };

@@ -106,9 +106,18 @@ export class Bootstrap {
       this.#options.join(members.map(({ address }) => address));
       return this.#again();
     }
+    if (self.isFormerMember === true) return this.#wait("no member of a cluster answers");
+    const formerCount = new Set(
+      kin.flatMap(({ state }) => (state.isFormerMember === true ? state.nonce : [])),
+    ).size;
+    const uncounted =
+      formerCount === 0
+        ? ""
+        : `, not counting ${formerCount} that had a cluster before and can only join one`;
     // A node may be listed under several addresses, and this one among them.
     const byNonce = new Map(
       kin
+        .filter(({ state }) => state.isFormerMember !== true)
         .filter(({ address, state }) => state.isNonVoting !== true && !this.survey.isBalancer(address))
         .map((node) => [node.state.nonce, node]),
     );
@@ -118,7 +127,7 @@ export class Bootstrap {
     if (expect === 0 || self.isNonVoting === true)
       return this.#wait(`no reachable node in --join is in a cluster yet`);
     if (others.length + 1 < expect)
-      return this.#wait(`${others.length + 1} of ${expect} expected nodes are reachable`);
+      return this.#wait(`${others.length + 1} of ${expect} expected nodes are reachable${uncounted}`);
     const states = others.map(({ state }) => state);
     const witnessCount = [self, ...states].filter(({ isWitness }) => isWitness === true).length;
     if (2 * witnessCount > states.length + 1)

@@ -62,6 +62,8 @@ export interface JoinRequest {
   readonly replacedId: NodeId;
   /** Of the cluster whose member has called this node, which then does not use the option `id`: it has been used. */
   readonly clusterId?: string;
+  /** This directory's former member in that cluster. The node gets a place only if that member has timed out. */
+  readonly formerId?: NodeId;
   readonly failed: (failure: JoinFailure) => void;
 }
 

@@ -2,6 +2,7 @@
 //
 //   it is empty when they call                it takes the place of the member that they expect, and bootstraps no cluster
 //   it has bootstrapped one, without keys     it gives that cluster up, and does the same
+//   it has left a cluster, and has none       it takes that place too, whenever they call
 //   it has keys                               it reports two clusters, until the operator ends one of them
 
 import type { Clock, Timer } from "../../base/clock.ts";
@@ -15,10 +16,11 @@ import type { JoinFailure } from "./join.ts";
 
 /** The node's state and lifecycle operations, as this module needs them. */
 export interface PlaceTaker {
-  /** `alone` is the only member that its cluster has ever had, in the only shard; `unused` also has no keys. */
-  standing(): "empty" | "unused" | "alone" | "other";
+  /** `alone` is the only member that its cluster has ever had, in the only shard; `unused` also has no keys. `former` is empty, and may not bootstrap. */
+  standing(): "empty" | "former" | "unused" | "alone" | "other";
   /** "" until it is a member. */
   readonly clusterId: () => string;
+  /** A `former` node looks for its cluster instead. */
   bootstrap(): void;
   /** Asks for the place of the member that `call` is meant for. */
   join(call: ForeignCall, failed: (failure: JoinFailure) => void): void;
@@ -58,7 +60,7 @@ export class LostPlace {
   begin(): void {
     const { node } = this.#options;
     const call = this.calls.fromOwnCluster;
-    if (node.standing() !== "empty") return;
+    if (!this.#isEmpty) return;
     if (call === null) node.bootstrap();
     else this.#join(call);
   }
@@ -79,6 +81,7 @@ export class LostPlace {
     // Deferred, so that it does not run within the caller's command. The keys are counted in the same turn in which the member stops.
     clock.endOfTurn(() => {
       if (node.standing() === "unused") this.#giveUp(call, () => undefined);
+      else if (node.standing() === "former") this.#join(call);
     });
   }
 
@@ -100,7 +103,8 @@ export class LostPlace {
   /** Continues for ever while the cluster cannot answer, because it may have lost its majority. */
   #join(call: ForeignCall): void {
     const { clock, node } = this.#options;
-    if (node.standing() !== "empty") return;
+    if (!this.#isEmpty) return;
+    this.#timer?.cancel();
     if (!this.#lastWarning.startsWith("Not joined"))
       this.#warn(`${callText(call)}. This node takes that place, instead of bootstrapping a second cluster`);
     node.join(call, ({ reason, refusals }) => {
@@ -109,6 +113,10 @@ export class LostPlace {
         ? clock.after(callWaitMs, () => this.begin())
         : clock.after(retryMs, () => this.#join(this.calls.fromOwnCluster ?? call));
     });
+  }
+
+  get #isEmpty(): boolean {
+    return ["empty", "former"].includes(this.#options.node.standing());
   }
 
   #warn(text: string): void {

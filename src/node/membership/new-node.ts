@@ -37,10 +37,11 @@ export function placeRequest(
   config: Config,
   nodeId: NodeId,
   self: Address,
-  { replacedId, clusterId = anyCluster }: Pick<JoinRequest, "clusterId" | "replacedId">,
+  { replacedId, clusterId = anyCluster, formerId }: Omit<JoinRequest, "addresses" | "failed">,
 ): string[] {
   const place = [String(nodeId), formatAddress(self)];
   const suffix = isWitness(config) ? "-WITNESS" : config.get("voting") ? "" : "-NONVOTING";
+  if (formerId !== undefined) return ["RAFT.NODE", `REJOIN${suffix}`, String(formerId), ...place, clusterId];
   return replacedId === noNode
     ? ["RAFT.NODE", `ADD${suffix}`, ...place, config.get("cluster-name")]
     : ["RAFT.NODE", `REPLACE${suffix}`, String(replacedId), ...place, clusterId];

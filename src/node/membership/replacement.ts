@@ -41,6 +41,7 @@ import { StorageError } from "../../storage/errors.ts";
 import type { LostWrites, ReplacementNote } from "../../storage/notes/replacement-note.ts";
 import { drawNodeId } from "./administration.ts";
 import { credentialsOf, namedOthers } from "../configured.ts";
+import { joinTextOf } from "./former-member-search.ts";
 import { Joiner, type JoinResult } from "./join.ts";
 import type { Advertised } from "./relocation.ts";
 
@@ -204,14 +205,14 @@ export class Replacement {
   #makeWay(): void {
     const { directory, logger, events } = this.#options;
     const { keptAt } = directory.replaceNode();
-    const kept = keptAt === null ? "" : `; its corrupt files are in ${keptAt} and may be deleted`;
+    const kept = keptAt === null ? "" : `; its corrupt files are in ${keptAt}`;
     logger.notice(`The cluster has replaced node ${this.#note.oldId} with node ${this.#note.newId}${kept}`);
     events.replaced();
   }
 
   #leave(): void {
-    const { directory, logger, events } = this.#options;
-    const keptAt = directory.giveUpReplacement();
+    const { config, directory, logger, events } = this.#options;
+    const keptAt = directory.giveUpReplacement(joinTextOf(config));
     const kept = keptAt === null ? "" : `; its corrupt files are in ${keptAt}`;
     logger.warning(`Node ${this.#note.oldId} was removed from its cluster and is not replaced${kept}`);
     events.removed();

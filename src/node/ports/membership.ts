@@ -80,6 +80,14 @@ export class NodeMembership implements MembershipPort {
     return isSameAddress(listed, address) ? errorFor.addressInDoubt(id) : errorFor.nodeElsewhere(id);
   }
 
+  rejoinError(id: number): string | null {
+    const { members, timedOutIds, usedIds } = this.#source.wakeMember().raft.committedMembership;
+    if (timedOutIds?.includes(id) === true) return null;
+    // The node has heard of its removal before this one has seen it committed.
+    if (members.some((member) => member.id === id)) return errors.votingChangeInProgress;
+    return usedIds.includes(id) ? errors.nodeIdRemoved : errors.nodeIdUnknown;
+  }
+
   get administration(): AdministrationPort {
     return this.#source.wakeMember().administration;
   }

@@ -2,6 +2,7 @@
 // 2020, without `raft_`.
 
 import { featureLevel, vlotCommit, vlotVersion } from "../../base/version.ts";
+import { formatAddress } from "../../config/parse-value.ts";
 import type { PeerStatus, RaftStatus } from "../../node/status.ts";
 import { type Field, renderSections, type Section } from "./info-section.ts";
 
@@ -73,6 +74,8 @@ function general(status: RaftStatus): readonly Field[] {
     ...(status.joinStatus === ""
       ? []
       : [["raft_join_status", status.joinStatus.replace(/[^ -~]/g, "?")] satisfies Field]),
+    ...formerMemberFields(status),
+    ...keptFields(status),
     ...haltFields(status),
     ...agreementFields(status),
     ["raft_num_nodes", status.nodeCount],
@@ -80,6 +83,24 @@ function general(status: RaftStatus): readonly Field[] {
     ...copyFields(status),
     ...status.peers.map((peer): Field => [`raft_node${peer.position}`, describePeer(peer)]),
   ];
+}
+
+function formerMemberFields({ formerMember }: RaftStatus): readonly Field[] {
+  if (formerMember === null) return [];
+  return [
+    ["raft_former_node_id", formerMember.nodeId],
+    ["raft_former_peers", formerMember.others.map(formatAddress).join(",")],
+  ];
+}
+
+/** The path is last, because it may have commas. */
+function keptFields(status: RaftStatus): readonly Field[] {
+  return status
+    .keptFolders()
+    .map(({ path, reason, sizeBytes }, at) => [
+      `raft_kept_dir${at}`,
+      `bytes=${sizeBytes},reason=${reason},path=${path}`,
+    ]);
 }
 
 function copyFields({

@@ -7,6 +7,8 @@
 
 import { basename, dirname } from "node:path";
 import type { Membership } from "../../raft/types.ts";
+import { formerMemberName } from "../notes/former-member.ts";
+import { discardedName, setAsideAmong } from "../set-aside.ts";
 import { Findings, type Finding } from "./check-finding.ts";
 import { checkLog, type CheckedLog } from "./check-log.ts";
 import {
@@ -83,7 +85,6 @@ export function checkDirectory(disk: Disk, path: string, load: SnapshotLoad = ve
   }
 }
 
-const putAside = /^(removed|damaged|diverged|recovered)-\d+(-\d+)?$/;
 const identityName = basename(identityPath(""));
 const hardStateName = basename(hardStatePath(""));
 const logName = "log";
@@ -91,11 +92,15 @@ const snapshotsName = basename(snapshotsPath(""));
 const usersName = basename(usersNotePath(""));
 
 function kindOf(names: readonly string[]): CheckReport["kind"] {
-  const own = [lockName, nodeName, unfinishedName, promiseName, replacementName];
-  if (names.some((name) => own.includes(name) || putAside.test(name) || succeededId(name) !== null))
+  const own = [lockName, nodeName, unfinishedName, promiseName, replacementName, formerMemberName];
+  if (names.some((name) => own.includes(name) || isSetAside(name) || succeededId(name) !== null))
     return "data-directory";
   const ofNode = [identityName, hardStateName, logName];
   return names.some((name) => ofNode.includes(name)) ? "node" : "nothing";
+}
+
+function isSetAside(name: string): boolean {
+  return setAsideAmong([name]).length > 0;
 }
 
 const promiseName = basename(founderPromisePath(""));
@@ -228,7 +233,16 @@ class DirectoryCheck {
           { path },
           `a new node that continues with the data of node ${succeededId(name)}: will replace that node`,
         );
-      } else if (putAside.test(name)) {
+      } else if (name === discardedName) {
+        findings.add("repair", { path }, "files of a former node that were being deleted: will be removed");
+      } else if (name === formerMemberName) {
+        if (node === null)
+          findings.add(
+            "note",
+            { path },
+            "a node has left this directory, so it bootstraps no cluster by itself",
+          );
+      } else if (isSetAside(name)) {
         findings.add("note", { path }, "archived files of a former node: not used; check them separately");
       } else {
         this.#noteOther(path);

@@ -138,6 +138,8 @@ export interface Disk {
   makeDirectory(path: string): void;
   /** Names in the directory `path`, sorted; empty when it does not exist. */
   list(path: string): string[];
+  /** Whether `path` is a symbolic link. A disk without those leaves it out. */
+  isLink?(path: string): boolean;
   /** The whole file, or null when there is none. */
   read(path: string): Uint8Array | null;
   /** Opens an existing file for reading and writing. */

@@ -9,6 +9,7 @@ import {
   closeSync,
   constants,
   fstatSync,
+  lstatSync,
   ftruncate,
   ftruncateSync,
   mkdirSync,
@@ -69,6 +70,10 @@ export class SystemDisk implements Disk {
     return attempt("list", path, () =>
       unlessMissing([], () => descriptors.use(() => readdirSync(path).sort())),
     );
+  }
+
+  isLink(path: string): boolean {
+    return orNull(() => lstatSync(path), Error)?.isSymbolicLink() === true;
   }
 
   read(path: string): Uint8Array | null {

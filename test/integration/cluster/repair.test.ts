@@ -62,13 +62,7 @@ scenario("a node whose log is damaged comes back by itself, as a new one with al
   const newId = await damaged.field("node_id");
   expect(newId).not.toBe(oldId);
   expect(damaged.log).toContain(`is asking the cluster to replace it with node ${newId}`);
-  expect(readdirSync(damaged.directory).sort()).toEqual([
-    "LOCK",
-    "apply-marker",
-    `damaged-${oldId}`,
-    "node",
-    "reserve",
-  ]);
+  expect(damaged.log).toContain(`its corrupt files are in ${damaged.directory}/damaged-${oldId}`);
   expect(await leader.field("num_voting_nodes")).toBe("3");
 
   await other.kill();
@@ -99,13 +93,7 @@ long(scenario)(
     await damaged.start();
     await cluster.settled();
     expect(await damaged.field("node_id")).not.toBe(oldId);
-    expect(readdirSync(damaged.directory).sort()).toEqual([
-      "LOCK",
-      "apply-marker",
-      `damaged-${oldId}`,
-      "node",
-      "reserve",
-    ]);
+    expect(damaged.log).toContain(`its corrupt files are in ${damaged.directory}/damaged-${oldId}`);
 
     await other.kill();
     await write(leader, "with one lost:");

@@ -159,7 +159,7 @@ describe("Replacement", () => {
     scene.world.listen("n2", () => "-ERR node id has been removed from this cluster\r\n");
     scene.world.run(20_000);
     expect(scene.happened).toEqual(["removed"]);
-    expect(scene.disk.list(path)).toEqual(["LOCK", "damaged-1"]);
+    expect(scene.disk.list(path)).toEqual(["LOCK", "damaged-1", "former-member"]);
   });
 
   test("is silent after stop()", () => {

@@ -11,6 +11,7 @@ import { snapshotsPath } from "../faults/log-places.ts";
 import { idOf, stateOf, untilWhole } from "./node-lives.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
+import { readFormerMember } from "../../../src/storage/notes/former-member.ts";
 import { dataPath, type Settings } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
@@ -23,14 +24,18 @@ function pick<Item>(items: readonly Item[], random: SeededRandom): Item {
   return item;
 }
 
-/** The node on `machine` is a new one, and the files of the one called `oldId` are kept. */
+/** The node on `machine` is a new one, and the files of the one called `oldId` are kept, or have been found unnecessary. */
 function expectReplaced(world: VirtualWorld, machine: VirtualMachine, oldId: number): void {
   const used = world.leader?.process?.node.membership.usedNodeIds() ?? [];
   const members = world.leader?.process?.node.slots().map(({ id }) => id) ?? [];
   assert(idOf(machine) !== oldId && members.includes(idOf(machine)), `${machine.name} is a member anew`);
   assert(used.includes(oldId) && !members.includes(oldId), `${oldId} is a member no more`);
   const names = machine.disk.list(dataPath);
-  assert(names.includes(`damaged-${oldId}`), `the files of ${oldId} are kept: ${names.join(" ")}`);
+  const isDeleted = readFormerMember(machine.disk, dataPath) !== null && !machine.process?.node.isLoading;
+  assert(
+    names.includes(`damaged-${oldId}`) || isDeleted,
+    `the files of ${oldId} are kept: ${names.join(" ")}`,
+  );
   assert(!names.includes("replacement"), "the note has served");
 }
 
@@ -434,7 +439,7 @@ describe("a damaged node", () => {
     expect(stateOf(victim)).toBe("replacing");
     world.network.heal();
     world.runUntil("it leaves", () => victim.hasLeft);
-    expect(victim.disk.list(dataPath)).toEqual(["LOCK", `damaged-${oldId}`]);
+    expect(victim.disk.list(dataPath)).toEqual(["LOCK", `damaged-${oldId}`, "former-member"]);
   });
 
   test.each([false, true])(

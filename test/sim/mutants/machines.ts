@@ -72,6 +72,18 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
 ];
 
-export const machines: readonly Mutant[] = bugs.map((bug) =>
-  Object.assign(bug, { histories: "machines" as const }),
-);
+export const machines: readonly Mutant[] = [
+  ...bugs.map((bug) => Object.assign(bug, { histories: "machines" as const })),
+  {
+    name: "former-member-bootstraps",
+    summary: "a node with init that was replaced and restarted bootstraps a second, empty cluster",
+    histories: "liveness",
+    edits: [
+      {
+        file: "node/empty-node.ts",
+        find: "if (this.formerMember === null) this.#bootstrapCluster(",
+        replace: "if (true) this.#bootstrapCluster(",
+      },
+    ],
+  },
+];

@@ -1,0 +1,66 @@
+// Findings about machines that run several nodes with `processes`: each machine should have a member of every shard.
+
+import type { Address } from "../config/option.ts";
+import { formatAddress, parseAddress } from "../config/parse-value.ts";
+import type { Finding } from "./finding.ts";
+import type { NodeView } from "./node-view.ts";
+import { cliAddress } from "./phrases.ts";
+
+/** A node that its machine should run, and that no shard lists. */
+export interface AbsentNode {
+  readonly address: Address;
+  /** The address of a member on the same machine. */
+  readonly sibling: string;
+  /** The address of a member of the shard that it belongs in. */
+  readonly peer: string;
+}
+
+/** `nodes` are the members of all shards. slot-rules.ts reports a shard that no machine has. */
+export function absentNodes(nodes: readonly NodeView[]): readonly AbsentNode[] {
+  const listed = new Set(nodes.map(({ address }) => address));
+  const hosted = nodes.filter(({ processes }) => (processes ?? 1) > 1);
+  // The leader of each shard comes first.
+  const peers = new Map(hosted.toReversed().map(({ address, processOffset }) => [processOffset, address]));
+  const absent = hosted.flatMap(({ address: sibling, processes, processOffset }) => {
+    const own = parseAddress(sibling, null);
+    return [...peers].flatMap(([offset, peer]): readonly AbsentNode[] => {
+      if (own === null || offset >= processes!) return [];
+      const address = { host: own.host, port: own.port - processOffset + offset };
+      return listed.has(formatAddress(address)) ? [] : [{ address, sibling, peer }];
+    });
+  });
+  return [...new Map(absent.map((node) => [formatAddress(node.address), node])).values()];
+}
+
+/** `field` returns a field of the absent node's INFO, or "". */
+export function absentNodeFinding(
+  { address, peer, sibling }: AbsentNode,
+  field: (name: string) => string,
+): Finding {
+  const name = formatAddress(address);
+  const fact = `${name} is not a member of the shard of ${peer}, although its machine is in the cluster with ${sibling}`;
+  if (field("raft_state") === "")
+    return {
+      severity: "risk",
+      text: `${fact}. That node does not answer.`,
+      advice:
+        "It exits if an operator removes it; see that machine's log. Unless it is meant to stay out, restart vlot on that machine:",
+      command: "systemctl restart vlot",
+    };
+  const status = field("raft_join_status");
+  const isEmpty = ["uninitialized", "joining"].includes(field("raft_state"));
+  if (!isEmpty)
+    return {
+      severity: "risk",
+      text: `${fact}. Its state is ${field("raft_state")}.`,
+      advice: "If this persists, ask that node:",
+      command: `vlot doctor ${name}`,
+    };
+  return {
+    severity: "risk",
+    text: `${fact}. ${status === "" ? "It has no cluster." : `It waits to join: ${status}`}`,
+    advice:
+      "A node that was removed for dead-member-timeout joins again by itself when it reaches the shard's leader. Otherwise add it:",
+    command: `redis-cli ${cliAddress({ address: name })} RAFT.CLUSTER JOIN ${peer}`,
+  };
+}

@@ -84,6 +84,7 @@ const plantedBugs = [
   "witness-does-not-relay",
   "witness-acknowledges-unstored",
   "witness-drops-early",
+  "former-member-bootstraps",
   "witness-stays-leader",
   "voter-exits-with-vote",
   "replacement-in-one-entry",

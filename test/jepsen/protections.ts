@@ -380,7 +380,7 @@ export const protections: readonly Protection[] = [
   {
     name: "answers-from-anybody",
     summary: "any member may answer what was asked of the leader",
-    testFile: "node/followers/proxy-origin.test.ts",
+    testFile: "forwarding/proxy-origin.test.ts",
     title: "takes an answer only from the node that was asked",
     edits: [{ file: "forwarding/leader-responses.ts", find: " || client.leader !== from", replace: nothing }],
   },

@@ -11,10 +11,18 @@ import { worldStartMs } from "../world/virtual-time.ts";
 /** About the number of voters and the speed of disks, which a history chooses, and about what its faults have left in the statistics. */
 const unrelated = /voters|leaders within an hour|to sync the log|Writes wait for/;
 
+/** As long as the subcommands wait for a node. */
+const timeoutMs = 2000;
+
 function ask(world, { host }, args) {
   const name = world.network.machineAt(host);
-  const isAway = name === "" || world.machines.find((each) => each.name === name)?.process?.isStandingStill;
-  return (isAway === true ? null : world.tryCall(name, args)) ?? { kind: "unreachable", reason: "no answer" };
+  const stillForMs = world.machines.find((each) => each.name === name)?.process?.stillForMs ?? 0;
+  return (
+    (name === "" || stillForMs > timeoutMs ? null : world.tryCall(name, args)) ?? {
+      kind: "unreachable",
+      reason: "no answer",
+    }
+  );
 }
 
 function addressOf(world, machine) {

@@ -77,7 +77,7 @@ export const machines: readonly Mutant[] = [
   {
     name: "former-member-bootstraps",
     summary: "a node with init that was replaced and restarted bootstraps a second, empty cluster",
-    histories: "liveness",
+    histories: "memberLiveness",
     edits: [
       {
         file: "node/empty-node.ts",

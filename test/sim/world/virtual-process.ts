@@ -196,6 +196,11 @@ export class VirtualProcess implements Station {
     return this.#delayed !== null;
   }
 
+  /** How long it will not react to anything. */
+  get stillForMs(): number {
+    return this.isStandingStill ? this.#wakesAtMs - this.#options.time.nowMs : 0;
+  }
+
   /** How long it will stand still for what it has done: its clock has shown it those times already. */
   get busyForMs(): number {
     return Math.max(0, this.#busyUntilMs - this.#options.time.nowMs);

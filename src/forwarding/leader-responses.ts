@@ -3,6 +3,7 @@
 
 import { assert } from "../base/assert.ts";
 import { asBytes, type ByteRange } from "../base/byte-range.ts";
+import { timeoutMsOf } from "../engine/requests/call-timeout.ts";
 import type { FrameItems, ProxyResponse } from "../peer/proxy-codec.ts";
 import type { NodeId } from "../raft/types.ts";
 import { Request } from "../engine/requests/request.ts";
@@ -12,7 +13,7 @@ import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.
 import { decodeReport } from "./report-codec.ts";
 import type { ForwardedWork, ProxyOriginOptions } from "./proxy-origin.ts";
 
-type Options = Pick<ProxyOriginOptions, "hasLog" | "state" | "unheard" | "waiting">;
+type Options = Pick<ProxyOriginOptions, "clock" | "hasLog" | "state" | "unheard" | "waiting">;
 
 export class LeaderResponses {
   /** Requests that have come back unexecuted. */
@@ -82,6 +83,7 @@ export class LeaderResponses {
     client.requester.waits?.(request, call.waiterId);
     if (call.waiterId < 0) return;
     waiting.waiterId = call.waiterId;
+    waiting.waitsUntilMs = this.#options.clock.monotonicMs() + (timeoutMsOf(request) ?? Infinity);
     const answered = (encoded: Uint8Array): void => {
       if (this.#clients.byRequest.get(requestId) !== client) return;
       request.report ??= adopted.report;

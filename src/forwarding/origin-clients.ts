@@ -7,7 +7,7 @@ import { Spares } from "../base/spares.ts";
 import { type NodeId, noNode, type Term } from "../raft/types.ts";
 import { errors } from "../resp/errors.ts";
 import { proxiedBegan, proxiedEnded } from "../engine/requests/pending-work.ts";
-import type { Request, Requester } from "../engine/requests/request.ts";
+import { Request, type Requester } from "../engine/requests/request.ts";
 import type { OriginLink, ProxyOriginOptions } from "./proxy-origin.ts";
 
 /** A request that has been sent. */
@@ -26,6 +26,8 @@ export class Outstanding {
   returned = false;
   /** Its number in the state while it waits for a key; 0 while nothing is known of that. */
   waiterId = 0;
+  /** When the timeout of its wait ends, on the monotonic clock. It counts only with a `waiterId`. */
+  waitsUntilMs = 0.5;
 }
 
 const spares = new Spares<Outstanding>(96);
@@ -129,6 +131,17 @@ export class OriginClients {
       request.requester = successor;
       proxiedBegan(successor);
     }
+  }
+
+  /** Answers the client's only request with `reply`. The outcome of the request goes to `successor`. */
+  answerEarly(client: OriginClient, reply: Uint8Array, successor: Requester): void {
+    const { outstanding, requester } = client;
+    const { request } = outstanding[0]!;
+    const { args, command, dbIndex, isWrite } = request;
+    outstanding[0]!.request = new Request(successor, command, args, dbIndex, isWrite);
+    this.handOver(client, successor);
+    proxiedEnded(requester);
+    requester.answeredByLeader(request, reply);
   }
 
   clientOf(requester: Requester): OriginClient {

@@ -14,7 +14,9 @@ import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import { unblockCommand, type Unblocking } from "../commands/waiting/unblock.ts";
+import { isUndoablePop } from "../engine/requests/call-timeout.ts";
 import type { ProxySender } from "../peer/proxy-sender.ts";
+import { ReplyBuffer } from "../resp/reply-buffer.ts";
 import type { Reply } from "../resp/reply.ts";
 import { GoneClient } from "./gone-client.ts";
 import type { SentRequest } from "../peer/proxy-codec.ts";
@@ -267,14 +269,33 @@ export class ProxyOrigin {
       if (client.isPaused && !this.#clients.lost.has(client)) {
         restartTimeouts(client, nowMs);
         client.followOutput();
-      } else if (this.#options.awaitsOutcomes?.(client.leader) === true && this.outcomes.hasOpenWrite(client))
+      } else if (
+        this.#options.awaitsOutcomes?.(client.leader) === true &&
+        this.outcomes.hasOpenWrite(client)
+      ) {
         restartTimeouts(client, nowMs);
-      else if (sinceMs <= dueMs) this.responses.giveUp(client);
+        this.#timeOutLostPop(client, nowMs);
+      } else if (sinceMs <= dueMs) this.responses.giveUp(client);
     }
     for (const client of this.#clients.lost)
       if (nowMs - client.lostAtMs >= leaderWaitMs) this.responses.giveUp(client);
     if (this.#options.awaitsOutcomes?.(noNode) === true) this.#abandoned.renew();
     this.#abandoned.expire(dueMs);
+  }
+
+  /**
+   * A pop that was blocked at a lost leader gets nil at its timeout, also while no replica knows its outcome. If it has taken an element after
+   * all, that is requeued. A node that has the leader's log does this for the waiter in its own state.
+   */
+  #timeOutLostPop(client: OriginClient, nowMs: number): void {
+    const { outstanding, requester } = client;
+    if (this.#options.hasLog !== false || !this.#clients.lost.has(client) || outstanding.length !== 1) return;
+    const { request, waiterId, waitsUntilMs } = outstanding[0]!;
+    if (waiterId === 0 || nowMs < waitsUntilMs || requester.isClosed || !isUndoablePop(request)) return;
+    const nil = new ReplyBuffer();
+    nil.protocol = requester.reply.protocol;
+    nil.nilArray();
+    this.#clients.answerEarly(client, nil.takeAll(), new GoneClient(requester, this, this.#options.unheard));
   }
 }
 

@@ -4,7 +4,7 @@
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { ownWrite } from "../../engine/requests/own-call.ts";
 import { integerReply } from "../../engine/slots/encoded-replies.ts";
-import { timeoutMsOf } from "./call-timeout.ts";
+import { isUndoablePop, timeoutMsOf } from "../../engine/requests/call-timeout.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type DeniedCall, reportDenial } from "../../engine/call-report.ts";
 import type { WaitingAnswers } from "../../engine/execution-events.ts";
@@ -248,12 +248,10 @@ export class BlockedRequests implements WaitingAnswers {
 
 /**
  * Whether this node can answer the request now, and requeue what it gets later. Only one node may do so. A follower does it for its own
- * clients, and the node of another shard whose link is lost asks for the outcome. A moved element cannot always be requeued: others can
- * take it from its destination first.
+ * clients, and the node of another shard whose link is lost asks for the outcome.
  */
-function mayEndWithoutLog({ command, origin, requester }: Request): boolean {
+function mayEndWithoutLog(request: Request): boolean {
+  const { origin, requester } = request;
   const isOfFollower = origin !== null && !isOfOtherShard(origin.node);
-  return (
-    command.requeue !== undefined && command.movedEnds === undefined && !requester.isClosed && !isOfFollower
-  );
+  return isUndoablePop(request) && !requester.isClosed && !isOfFollower;
 }

@@ -1,6 +1,6 @@
 // How long a command is held while no node can execute it. Under `standalone yes`, a blocking command is held until its own timeout.
 
-import { timeoutMsOf } from "../../node/requests/call-timeout.ts";
+import { timeoutMsOf } from "../../engine/requests/call-timeout.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import { BlockingCall } from "./blocking-call.ts";
 import type { Client } from "./client.ts";

@@ -108,6 +108,25 @@ test("a read gets LOADING from a shard whose last node has no leader, and a bloc
   expect(worker.takeReplies()).toEqual(["(nil)"]);
 });
 
+test("a pop on a shard that has lost all its nodes gets nil at its timeout, and takes no later element", () => {
+  const { world, shards } = new ThreeShards({ standalone: "yes" });
+  const [here] = shards[1].machines;
+  const worker = sent(world, here, "BRPOP {b}queue 3");
+  // The leader commits the element, and is cut off from the worker's node before it can reply.
+  const { leader, machines } = shards[0];
+  for (const { name } of machines) world.network.cut(name, here.name);
+  expect(new Talk(world, leader.name).ask("LPUSH {b}queue x")).toEqual(["1"]);
+  for (const machine of machines) machine.kill();
+  world.run(2500);
+  expect(worker.takeReplies()).toEqual([]);
+  world.run(1000);
+  expect([worker.takeReplies(), worker.ask("PING")]).toEqual([["(nil)"], ["PONG"]]);
+  world.network.heal();
+  for (const machine of machines) machine.start();
+  world.run(4000);
+  expect(worker.ask("LRANGE {b}queue 0 -1")).toEqual(["[x]"]);
+});
+
 test("a pop on several shards that arrives during an outage waits until its own timeout", () => {
   const { world, shards } = new ThreeShards({ standalone: "yes" });
   const [here] = shards[1].machines;

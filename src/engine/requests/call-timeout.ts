@@ -1,7 +1,12 @@
 // The timeout in the arguments of a blocking command, for a node that has to end the wait without executing the command.
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
-import type { Request } from "../../engine/requests/request.ts";
+import type { Request } from "./request.ts";
+
+/** Whether the element that the call takes can always be requeued. Others can take a moved one from its destination first. */
+export function isUndoablePop({ command }: Pick<Request, "command">): boolean {
+  return command.requeue !== undefined && command.movedEnds === undefined;
+}
 
 /** Infinity for no timeout. Null if the call does not block, or has an invalid timeout. */
 export function timeoutMsOf({ args, command }: Pick<Request, "args" | "command">): number | null {

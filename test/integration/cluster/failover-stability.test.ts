@@ -179,8 +179,10 @@ if (canSetWallClocks) {
       // Forward, and back.
       for (const offsetSeconds of [hourSeconds, 0]) {
         clocks.set(node.name, offsetSeconds);
-        const [seconds] = (await node.ask("TIME")) as [string];
-        expect(Math.abs(Number(seconds) - Date.now() / 1000 - offsetSeconds)).toBeLessThan(10);
+        const ownMicros = /server_time_usec:(\d+)/.exec(await node.ask("INFO", "server"))[1];
+        expect(Math.abs(ownMicros / 1e6 - Date.now() / 1000 - offsetSeconds)).toBeLessThan(10);
+        const [clusterSeconds] = await node.ask("TIME");
+        expect(Math.abs(clusterSeconds - Date.now() / 1000)).toBeLessThan(10);
         await Promise.all(cluster.others(leader).map((follower) => heartbeats(follower, 3)));
       }
     }

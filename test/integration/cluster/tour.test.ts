@@ -107,6 +107,10 @@ long(scenario)(
 
     expect(readdirSync(n3.directory)).toContain(`removed-${id}`);
     await n3.start();
+    // It asks its former members once, in case it was removed for a timeout.
+    await until("the refusal", async () =>
+      (await n3.field("join_status")).includes("an operator has removed"),
+    );
     expect(await n3.field("state")).toBe("uninitialized");
     expect(await n3.ask("GET", "counter:0")).toBe("-NOCLUSTER No Raft Cluster");
   },

@@ -29,9 +29,11 @@ scenario(
       outOfMemory,
       "-EXECABORT Transaction discarded because of previous errors.",
     ]);
-    expect((await other?.askAll([["MULTI"], ["SET", "a", "1"], ["EXEC"]]))?.[2]).toBe(
-      `-EXECABORT Transaction discarded because of: ${outOfMemory.slice(1)}`,
-    );
+    expect(await other?.askAll([["MULTI"], ["SET", "a", "1"], ["EXEC"]])).toEqual([
+      "OK",
+      outOfMemory,
+      "-EXECABORT Transaction discarded because of previous errors.",
+    ]);
     expect(await client.ask("EXISTS", "a")).toBe(0);
 
     const names = Array.from({ length: 45 }, (_, at) => `big:${at}`);

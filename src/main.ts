@@ -5,6 +5,7 @@ import { vlotCommit, vlotVersion } from "./base/version.ts";
 import { archive } from "./cli/archive/archive-command.ts";
 import { log } from "./cli/archive/log-command.ts";
 import { backup } from "./cli/backup/backup.ts";
+import { token } from "./cli/token.ts";
 import { certs } from "./cli/certs.ts";
 import { check } from "./cli/check.ts";
 import { demo } from "./cli/demo.ts";
@@ -116,6 +117,11 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     usage: "import FILE|redis://... --dir D",
     summary: "bootstrap a cluster from Redis data; or --follow it live",
     run: importData,
+  },
+  token: {
+    usage: "token [--gateway NODE | --ca]",
+    summary: "make the secret that encrypts a cluster's links",
+    run: token,
   },
   certs: {
     usage: "certs --dir D host...",

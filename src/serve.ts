@@ -122,13 +122,13 @@ class NodeProcess {
       config: this.#config,
       logger: this.#logger,
       ...{ clock, server, node },
-      network: new BunNetwork(clock, undefined, () => this.#security.exit),
+      network: new BunNetwork(clock, undefined, () => this.#security.exitFor("user")),
       within: (from) => new InnerNetwork({ clock, adopt: (socket) => server.adopt(socket), from }),
       here: () => node.slots().find(({ myself }) => myself) ?? { host: "127.0.0.1", port: server.port },
       largestKeys: new LargestKeys(clock, () => node.keyspace),
       https: () => (this.#process.isEncryptedOnly ? this.#security.https : null),
       isShuttingDown: () => this.#serving.shutdown.isUnderWay,
-      needsCertificate: () => this.#process.isEncryptedOnly && !this.#security.isWelcome(false, false),
+      needsCertificate: () => this.#security.needsCertificate,
       certificateExpiresInSeconds: () => this.#security.expiresInSeconds,
     });
     if (web === null) return null;
@@ -157,6 +157,7 @@ class NodeProcess {
       indexMarker: new IndexMarkerFile(disk, directory, bootId),
       machineBytes: Math.min(totalmem(), platform.memoryLimitBytes() ?? Infinity),
       commands: this.#commands,
+      outsideNetwork: new BunNetwork(this.#clock, undefined, () => this.#security.exitFor("outside")),
       siblings: this.#options.host?.siblings,
       archive: archiveOf(this.#config),
       firstSlots: this.#options.host?.firstSlots,
@@ -205,7 +206,7 @@ class NodeProcess {
   #makeHeartbeats(): HeartbeatThread {
     const heartbeats = new HeartbeatThread({
       start: (memory) => this.#startHeartbeats(memory),
-      encryption: () => this.#security.exitRequest,
+      encryption: () => this.#security.linkSteps,
     });
     this.#security.onChange = () => heartbeats.encryptionChanged();
     return heartbeats;

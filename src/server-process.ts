@@ -128,7 +128,7 @@ export class ServerProcess {
       logger: this.logger,
       random: systemRandom(),
       security: this.security,
-      network: new BunNetwork(this.#clock, undefined, () => this.security.exit),
+      network: new BunNetwork(this.#clock, undefined, () => this.security.exitFor("link")),
       featureLevel,
       clientsPossible: clientsFor(this.#openFilesMax),
       mappedFiles: { release: platform.releaseMappedFiles, keepProgram: platform.keepProgramInMemory },

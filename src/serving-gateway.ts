@@ -4,6 +4,7 @@
 import { stringsOf } from "./base/argument-views.ts";
 import { randomHex } from "./base/random.ts";
 import { allCommands } from "./commands/all-commands.ts";
+import { onLinkRulesChanged } from "./config/link-security.ts";
 import { rewriteConfigFile } from "./config/rewrite.ts";
 import { CommandTable } from "./engine/table.ts";
 import { clusterPortOf } from "./gateway/cluster-port.ts";
@@ -14,7 +15,7 @@ import { HomeClock } from "./gateway/home-clock.ts";
 import { keepingOwnMessagesInOrder } from "./gateway/own-messages.ts";
 import { StreamedChanges } from "./gateway/streamed-changes.ts";
 import type { Definitions } from "./keyspace/definitions.ts";
-import { onLinksEncrypted, transportOptionsOf } from "./node/configured.ts";
+import { transportOptionsOf } from "./node/configured.ts";
 import type { TransportOptions } from "./peer/transport-options.ts";
 import type { Pause } from "./server/client/pause.ts";
 import { HeldClients } from "./server/held-clients.ts";
@@ -75,11 +76,12 @@ export class ServingGateway {
     for (const name of [
       "gateway-user",
       "gateway-password",
+      "gateway-token",
       "connection-timeout",
       "response-timeout",
     ] as const)
       config.onChange(name, () => Object.assign(this.#linkOptions, transportOptionsOf(config, null)));
-    onLinksEncrypted(config, () => this.gateway.proxy.links.closePlainLinks());
+    onLinkRulesChanged(config, (problemOf) => this.gateway.proxy.links.closeLinks(problemOf));
     [this.gateway, this.#router, this.#dispatch] = this.#newGateway(undefined);
     const cluster = clusterPortOf(() => this.gateway);
     this.#early = new HeldClients(clock, config);

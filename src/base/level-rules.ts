@@ -238,6 +238,8 @@ export const ruleLevels = {
   triesPipelines: 18,
   /** ACL rules restrict users to databases, and a call's report has such denials. */
   restrictsDatabases: 18,
+  /** Commands may have the built-in user of the cluster's token. */
+  hasTokenUser: 18,
   /** RAFT.CHANGES tells a flush from missing changes, and names the forwarded write that has changed a key. */
   marksChanges: 18,
   /** A leader tells other nodes how many copies its writes have, and how much memory is left. */

@@ -2,19 +2,40 @@
 
 import { utf8Of } from "../base/byte-strings.ts";
 import type { Environment } from "../base/environment.ts";
-import { usageError } from "../config/config-error.ts";
+import { orNull } from "../base/or-null.ts";
+import { ConfigError, usageError } from "../config/config-error.ts";
 import type { Address } from "../config/option.ts";
 import { readSecretFile, secretByFileVariable } from "../config/secret-files.ts";
+import { type ClusterToken, clusterTokenProblem, clusterTokensIn } from "../config/tokens.ts";
 import type { Credentials } from "../peer/hello.ts";
-import { encryptConnections, encryptionFlags, encryptionUsage } from "./encryption.ts";
+import {
+  encryptByToken,
+  encryptConnections,
+  encryptionFlags,
+  encryptionUsage,
+  isEncrypting,
+} from "./encryption.ts";
 import { addressArgument } from "./flags.ts";
 import { redisAddress } from "./import/redis-address.ts";
 
-export const connectionFlags = ["user", "password", "password-file", ...encryptionFlags] as const;
+export const connectionFlags = [
+  "token",
+  "token-file",
+  "user",
+  "password",
+  "password-file",
+  ...encryptionFlags,
+] as const;
+
+/** Where install.sh puts the token. */
+const installedTokenPath = "/etc/vlot/cluster-token";
 
 /** What `--help` says of NODE and of the flags. */
 export const connectionUsage = `NODE is any node of the cluster: host:port (default 127.0.0.1:6379), redis://user:password@host:port, or rediss://... for TLS.
 
+  --token      the cluster's token, which encrypts the connection and is an administrator's login; safer to set in
+               VLOT_CLUSTER_TOKEN. Without any login, ${installedTokenPath} is used if it can be read. Empty: none
+  --token-file file with the token; or set VLOT_CLUSTER_TOKEN_FILE
   --user       ACL user to log in as, if not default
   --password   the user's password; safer to set in VLOT_REQUIREPASS, or else REDISCLI_AUTH
   --password-file
@@ -29,7 +50,7 @@ export interface NodeTarget {
 
 /**
  * Reads NODE and the connection flags, and sets up TLS for this process's connections. A flag goes before the URL, and the URL before
- * the environment. `isSourceEncrypted` is as for `encryptConnections`. Throws ConfigError.
+ * the environment, in which a token goes before a password. `isSourceEncrypted` is as for `encryptConnections`. Throws ConfigError.
  */
 export function nodeTarget(
   node: string,
@@ -49,17 +70,45 @@ export function nodeTarget(
   const passwordFile = flags.get("password-file");
   if (passwordFile !== undefined && flags.has("password"))
     throw usageError("give either --password or --password-file", "CONFLICT");
-  const password =
+  const given =
     bytesOf(flags.get("password")) ??
     (passwordFile === undefined ? undefined : readSecretFile(passwordFile, "--password-file")) ??
-    url?.login?.password ??
+    url?.login?.password;
+  const password =
+    given ??
     secretByFileVariable(env, "VLOT_REQUIREPASS") ??
     bytesOf(env["VLOT_REQUIREPASS"] ?? env["REDISCLI_AUTH"]) ??
     "";
-  return {
-    address: url?.address ?? addressArgument(node),
-    login: user === undefined && password === "" ? null : { user: user ?? "default", password },
-  };
+  const login = user === undefined && password === "" ? null : { user: user ?? "default", password };
+  const address = url?.address ?? addressArgument(node);
+  if (isEncrypting() && (flags.has("token") || flags.has("token-file")))
+    throw usageError("give either a token or --tls", "CONFLICT");
+  const tokens = isEncrypting() ? [] : tokensOf(flags, env, login === null);
+  if (tokens.length === 0) return { address, login };
+  const isLogin = user === undefined && given === undefined;
+  encryptByToken(tokens, isLogin);
+  return { address, login: isLogin ? null : login };
+}
+
+/** The cluster's tokens that the flags or the environment give; or else, if `readsInstalled`, those of this machine. Throws ConfigError. */
+export function tokensOf(
+  flags: ReadonlyMap<string, string>,
+  env: Environment,
+  readsInstalled: boolean,
+): readonly ClusterToken[] {
+  const file = flags.get("token-file");
+  if (file !== undefined && flags.has("token"))
+    throw usageError("give either --token or --token-file", "CONFLICT");
+  const text =
+    flags.get("token") ??
+    (file === undefined ? undefined : readSecretFile(file, "--token-file")) ??
+    secretByFileVariable(env, "VLOT_CLUSTER_TOKEN") ??
+    env["VLOT_CLUSTER_TOKEN"] ??
+    (readsInstalled ? orNull(() => readSecretFile(installedTokenPath, ""), ConfigError) : null) ??
+    "";
+  const problem = clusterTokenProblem(text);
+  if (problem !== null) throw usageError(`the cluster's token is not valid: ${problem}`, "BAD_VALUE");
+  return clusterTokensIn(text);
 }
 
 /** The UTF-8 of `text` as a byte string. */

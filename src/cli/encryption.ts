@@ -4,12 +4,14 @@
 import type { Environment } from "../base/environment.ts";
 import { ConfigError, startExitStatus, usageError } from "../config/config-error.ts";
 import { keyPasswordIn } from "../config/secret-files.ts";
+import type { ClusterToken } from "../config/tokens.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import type { Network } from "../peer/connection.ts";
 import { BunNetwork } from "../peer/sockets/bun-network.ts";
 import { CertificateError, readAuthorities, readKeyPair } from "../tls/certificate-files.ts";
-import type { Exit } from "../tls/dial.ts";
+import { type Exit, exitOf } from "../tls/dial.ts";
 import { makeUpgrade, type Upgrade } from "../tls/secure-context.ts";
+import { TokenContexts } from "../tls/token-contexts.ts";
 
 /** The flags of every subcommand that asks nodes. */
 export const encryptionFlags = ["tls", "cacert", "cacertdir", "cert", "key", "sni", "insecure"] as const;
@@ -31,9 +33,9 @@ export const commandNetwork: Network = new BunNetwork(systemClock, undefined, ()
 /** For connections to the server whose data are taken. */
 export const sourceNetwork: Network = new BunNetwork(systemClock, undefined, () => toSource);
 
-/** Whether connections to nodes are encrypted: they are then reached at their ports for that. */
+/** Whether connections to nodes use the TLS flags: they are then reached at their ports for that. A token works on any port. */
 export function isEncrypting(): boolean {
-  return toNodes !== null;
+  return toNodes !== null && toNodes.token === undefined;
 }
 
 /**
@@ -56,6 +58,11 @@ export function encryptConnections(
   if (isSourceEncrypted) toSource = named;
   // `--sni` gives only one host name, so with an encrypted source it applies to the source, and not to the nodes.
   if (flags.has("tls")) toNodes = isSourceEncrypted ? { upgrade } : named;
+}
+
+/** Encrypts connections to nodes with the cluster's tokens. With `isLogin` they prove the token, and so are an administrator's. */
+export function encryptByToken(tokens: readonly ClusterToken[], isLogin: boolean): void {
+  toNodes = exitOf(new TokenContexts(tokens).exitSteps(isLogin));
 }
 
 function upgradeFor(flags: ReadonlyMap<string, string>, env: Environment): Upgrade {

@@ -50,11 +50,13 @@ export function printUsage(usage: string): Promise<number> {
 const switches: ReadonlySet<string> = new Set([
   "allow-partial",
   "as-is",
+  "ca",
   "deep",
   "dry-run",
   "follow",
   "force",
   "force-new-cluster",
+  "gateway",
   "help",
   "insecure",
   "json",

@@ -391,7 +391,7 @@ export class Config {
     const isOurs = target instanceof Setting;
     // An unknown option of a module exists only once it has been set.
     if (!isOurs && findInapplicable(name) === undefined && !this.#ignored.has(target.name)) return;
-    list(found, name, isOurs ? target.text : (this.#ignored.get(target.name) ?? target.value));
+    list(found, name, isOurs ? shownText(target) : (this.#ignored.get(target.name) ?? target.value));
   }
 
   #findGlob(pattern: string, style: NameStyle, found: Listing): void {
@@ -412,6 +412,11 @@ function withTwin(change: Change, twin: Setting | undefined): readonly Change[] 
   if (twin === undefined || row.type !== "enum" || twin.row.type !== "enum") return [change];
   const text = twin.row.values[row.values.indexOf(change.text)] ?? "";
   return [change, { setting: twin, text, value: text }];
+}
+
+/** Only hidden options have `shown`, so patterns never find them. */
+function shownText({ row, text }: Setting): string {
+  return row.type === "string" ? (row.shown?.(text) ?? text) : text;
 }
 
 function list(found: Listing, name: string, text: string): void {

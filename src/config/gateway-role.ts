@@ -5,6 +5,7 @@ import { type NamedRow, type OptionName, options } from "./options.ts";
 
 /** Beside all of the groups `network` and `encryption`. */
 const gatewayNames: ReadonlySet<string> = new Set<OptionName>([
+  ...(["gateway-token", "gateway-token-file"] as const),
   ...(["role", "join", "cluster-name", "gateway-user", "gateway-password", "gateway-password-file"] as const),
   ...([
     "acllog-max-len",
@@ -48,7 +49,10 @@ export function isGatewayOption({ group, name }: NamedRow): boolean {
 
 /** Sets what `role gateway` implies. Returns the message for an option that does not fit the role, or null. */
 export function applyRole(config: Config): string | null {
-  if (config.get("role") !== "gateway") return null;
+  if (config.get("role") !== "gateway")
+    return config.get("gateway-token") !== "" && config.get("cluster-token") === ""
+      ? "a gateway-token is only for role gateway: a node needs the cluster-token"
+      : null;
   if (config.get("join").length === 0)
     return "a gateway needs the address of at least one node: add --join host:port";
   const foreign = options.find((row) => !isGatewayOption(row) && isGiven(config, row.name));
@@ -67,6 +71,7 @@ function isGiven(config: Config, name: OptionName): boolean {
 
 function adviceFor(name: string): string {
   if (name.startsWith("requirepass")) return "its clients log in as the users of the cluster";
+  if (name.startsWith("cluster-token")) return "it gets a gateway-token, which `vlot token --gateway` makes";
   if (/^cluster-(user|password)/.test(name)) return "it logs in with gateway-user and gateway-password";
   return name === "dir" ? "it stores nothing" : "remove it, or set it on the nodes";
 }

@@ -85,6 +85,8 @@ interface StringRow extends RowBase {
   readonly type: "string";
   /** What is wrong with this value, or null. */
   readonly check?: (text: string) => string | null;
+  /** What CONFIG GET shows in place of the value. */
+  readonly shown?: (text: string) => string;
 }
 
 interface PathRow extends RowBase {

@@ -3,6 +3,7 @@
 
 import { isIpv4, isIpv6 } from "../base/ip-address.ts";
 import { inGroup, intMax, ranges } from "./option.ts";
+import { clusterTokenProblem, clusterTokensIn, gatewayTokenIn, gatewayTokenProblem } from "./tokens.ts";
 
 const hostnameLengthMax = 255;
 
@@ -24,6 +25,27 @@ export const vlotOptions = [
     },
   ]),
   ...inGroup("security", [
+    {
+      name: "cluster-token",
+      type: "string",
+      hidden: true,
+      secret: true,
+      check: clusterTokenProblem,
+      shown: (text) =>
+        clusterTokensIn(text)
+          .map(({ id }) => id)
+          .join(),
+      help: "The output of `vlot token`, the same on all nodes. With it, all links are encrypted and authenticated, and need no certificates and no cluster-password. While you replace it, give the new and the old one with a comma between them. CONFIG GET shows only their ids.",
+    },
+    {
+      name: "gateway-token",
+      type: "string",
+      hidden: true,
+      secret: true,
+      check: gatewayTokenProblem,
+      shown: (text) => gatewayTokenIn(text)?.id ?? "",
+      help: "The output of `vlot token --gateway`. With it, a gateway encrypts its links to a cluster that has a cluster-token, and logs in without gateway-user and gateway-password. CONFIG GET shows only the id of the cluster's token.",
+    },
     {
       name: "gateway-user",
       type: "string",

@@ -11,6 +11,7 @@ import type { SlottedCall } from "../engine/slots/ownership.ts";
 import type { CommandTable } from "../engine/table.ts";
 import type { Forwarder } from "../forwarding/forwarder.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
+import { credentialsOf } from "../node/configured.ts";
 import { Coordinator } from "../node/coordination/cross-shard/coordinator.ts";
 import { ForwardedCalls } from "../forwarding/forwarded-calls.ts";
 import { RemoteShardProxy, type ShardRoute } from "../forwarding/remote-shard-proxy.ts";
@@ -125,7 +126,7 @@ export class Gateway implements Forwarder {
     const gatewayHello = (): Pick<Hello, "address" | "process" | "user"> => ({
       address: String(server().port),
       process: secret,
-      user: config.get("gateway-user"),
+      user: credentialsOf(config)?.user ?? config.get("gateway-user"),
     });
     return new RemoteShardProxy({
       ...this.#options,

@@ -306,7 +306,7 @@ function accessProblem(nodes: readonly NodeView[]): Finding | null {
   if (refusing !== undefined)
     return unknown(
       refusing,
-      "Give --password (or VLOT_REQUIREPASS), and --user for a user other than default. The user needs INFO, CONFIG GET and CLUSTER.",
+      "Give the cluster's token in VLOT_CLUSTER_TOKEN; or --password (or VLOT_REQUIREPASS), and --user for a user other than default. The user needs INFO, CONFIG GET and CLUSTER.",
     );
   if (first === undefined || !first.isAway) return null;
   const advice = tlsAdvice(first.problem ?? "");
@@ -323,6 +323,8 @@ function accessProblem(nodes: readonly NodeView[]): Finding | null {
 
 /** What to do if the reason why a node gave no answer points to TLS; otherwise null. */
 export function tlsAdvice(problem: string): string | null {
+  if (problem.startsWith("no TLS") && problem.includes("cluster-token"))
+    return "Give the token of that cluster in VLOT_CLUSTER_TOKEN or with --token-file; for a cluster without one, or a gateway, add --token ''.";
   if (problem.startsWith("no TLS"))
     return "Check that this is the node's TLS port, that --cacert is the CA that signed its certificate, and that the certificate is valid for this host.";
   if (/connection closed|ECONNRESET|Protocol error/i.test(problem))

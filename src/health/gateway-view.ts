@@ -15,6 +15,8 @@ export interface GatewayLink {
   /** The id of the member that relays the link; 0 for a direct link. */
   readonly via: number;
   readonly connectedSeconds: number;
+  /** The id of the cluster token that the link uses; "" for none. */
+  readonly tokenId: string;
 }
 
 /** What this file needs to know of a node. */
@@ -57,6 +59,7 @@ export function gatewayLinksIn(fields: InfoFields): readonly GatewayLink[] | nul
       clients: Number(text("clients")),
       via: Number(text("via")),
       connectedSeconds: Number(text("connected_seconds")),
+      tokenId: text("token"),
     };
   });
 }
@@ -70,13 +73,14 @@ export function gatewayViews(nodes: readonly LinkedNode[]): readonly GatewayView
     const direct = ends.filter(({ link }) => link.via === 0);
     const isRelayed = (leader: LinkedNode): boolean =>
       linked.has(leader) && !direct.some(({ node }) => node === leader);
-    const { id, address, version, user, clients } = (direct[0] ?? ends[0]!).link;
+    const { id, address, version, user, clients, tokenId } = (direct[0] ?? ends[0]!).link;
     return {
       id,
       address,
       version,
       user,
       clients,
+      tokenId,
       connectedSeconds: Math.max(...ends.map(({ link }) => link.connectedSeconds)),
       nodes: [...linked].map((node) => node.address),
       relayedLeaders: leaders.filter(isRelayed).map((leader) => leader.address),

@@ -113,6 +113,10 @@ export interface NodeView extends MemberKind, CopiesView {
   readonly sharedOptions: OptionValues | null;
   /** Whether clients have to log in; null when that is not known. */
   readonly needsPassword: boolean | null;
+  /** The ids of its cluster tokens; null if it does not answer. */
+  readonly tokenIds: readonly string[] | null;
+  /** It accepts no link without a token. */
+  readonly requiresToken: boolean;
   /** The gateways that have a link to it; null if it does not say. */
   readonly gateways: readonly GatewayLink[] | null;
   /** Whom it takes for the leader; -1 for nobody, null if it does not answer. */
@@ -178,6 +182,8 @@ export function nodeView(
     prefixes: prefixesIn(info),
     sharedOptions: answer.settings === null ? null : sharedOptionsIn(answer.settings),
     needsPassword: needsPassword(answer),
+    tokenIds: answer.problem === null ? info.get("cluster_token_ids").split(",").filter(Boolean) : null,
+    requiresToken: info.get("cluster_token_required") === "yes",
     gateways: gatewayLinksIn(info.section("Gateways")),
     archive: archiveIn((field) => info.get(field)),
     archiveUrl: bytesOf(answer.settings?.get("archive-url") ?? "").toString("utf8") || null,

@@ -36,6 +36,7 @@ import {
   type ShardPlace,
   shardPlacesIn,
 } from "./shard-places.ts";
+import { tokenFindings } from "./token-rules.ts";
 
 export interface ShardView extends ClusterView {
   readonly id: string;
@@ -90,6 +91,7 @@ export class ShardsPoller {
       ...missingShards(seen.nodes, 1),
       ...differentArchives(seen.nodes),
       ...differentPasswordNeeds(seen.nodes),
+      ...tokenFindings(seen.nodes),
       ...gatewayFindings(seen.nodes),
       ...gatewayUserFindings(seen.nodes),
     ];
@@ -129,6 +131,7 @@ export class ShardsPoller {
       ...(await Promise.all(absentNodes(nodes).map((node) => this.#explainAbsence(node)))),
       ...differentArchives(nodes),
       ...differentPasswordNeeds(nodes),
+      ...tokenFindings(nodes),
       ...differentShardOptions(nodes),
       ...gatewayFindings(nodes),
       ...gatewayUserFindings(nodes),

@@ -4,6 +4,7 @@
 
 import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import type { Unblocking } from "../commands/waiting/unblock.ts";
+import { type LinkJudge, onLinkRulesChanged } from "../config/link-security.ts";
 import { isWitness } from "../config/witness-role.ts";
 import type { ExecutionEvents } from "../engine/execution-events.ts";
 import { awaitedNodes } from "./membership/copies.ts";
@@ -23,7 +24,7 @@ import type { Archiver } from "./archiving/archiver.ts";
 import { BlockedRequests } from "./requests/blocked-requests.ts";
 import type { Compactor } from "./snapshots/compactor.ts";
 import { CopyWaits } from "./requests/copy-waits.ts";
-import { followOptions, onLinksEncrypted, tlsPortOf, transportOptionsOf } from "./configured.ts";
+import { followOptions, tlsPortOf, transportOptionsOf } from "./configured.ts";
 import { DataLoading, type LoadingStatus } from "./replica/data-loading.ts";
 import { describeMember } from "./membership/cluster-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
@@ -206,13 +207,13 @@ export class ClusterMember {
     this.catchUp = new CatchUp({ ...options, member: this });
     this.readIndexService = new ReadIndexService(this, clock, () => this.sharding.lostShards.isHolding);
     followOptions(config, this.raft, linkOptions);
-    onLinksEncrypted(config, () => this.#closePlainLinks());
+    onLinkRulesChanged(config, (problemOf) => this.#closeLinks(problemOf));
   }
 
-  #closePlainLinks(): void {
+  #closeLinks(problemOf: LinkJudge): void {
     if (this.#stopped) return;
-    this.transport.closePlainLinks();
-    this.sharding.proxy.links.closePlainLinks();
+    this.transport.closeLinks(problemOf);
+    this.sharding.proxy.links.closeLinks(problemOf);
   }
 
   #newReplica(room: LogRoom): Replica {

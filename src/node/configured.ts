@@ -1,8 +1,9 @@
 // What the options of the configuration mean to the Raft core and to the transport.
 
-import { type Config, linkEncryptionOf } from "../config/config.ts";
+import { type Config } from "../config/config.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { gatewayTokenIn } from "../config/tokens.ts";
 import { compactionBytesOf, isWitness, segmentBytesMaxOf } from "../config/witness-role.ts";
 import { defaultTransportOptions, type TransportOptions } from "../peer/transport-options.ts";
 import type { RaftTuning } from "../raft/options.ts";
@@ -90,15 +91,11 @@ export function firstSlotsOf(config: Config): readonly SlotRange[] | null {
   return own.size === slotCount ? null : rangesOf((slot) => own.has(slot));
 }
 
-/** Calls `callback` when links have to be encrypted from now on. */
-export function onLinksEncrypted(config: Config, callback: () => void): void {
-  for (const name of ["tls-cluster", "tls-replication"] as const)
-    config.onChange(name, () => void (linkEncryptionOf(config) === "yes" && callback()));
-}
-
 /** How this node logs in on others: null when no password is configured, since then none is needed. */
 export function credentialsOf(config: Config): Credentials | null {
   const kind = config.get("role") === "gateway" ? "gateway" : "cluster";
+  const token = kind === "gateway" ? gatewayTokenIn(config.get("gateway-token")) : null;
+  if (token !== null) return { user: token.user, password: token.password };
   const password = config.get(`${kind}-password`);
   return password === "" ? null : { user: config.get(`${kind}-user`), password };
 }

@@ -29,6 +29,8 @@ export interface ClusterNodeOptions extends Pick<
   readonly logger: Logger;
   readonly random: Random;
   readonly network: Network;
+  /** For connections to an address that a client names, which must not prove the token. `network` if left out. */
+  readonly outsideNetwork?: Network;
   /** Speaks for this node while it is busy; none in a simulated world, where no work takes time. */
   readonly heartbeats?: HeartbeatThread | undefined;
   readonly disk: Disk;

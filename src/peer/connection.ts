@@ -8,6 +8,10 @@ export interface Connection {
   readonly fd?: number | undefined;
   /** Left out where it cannot be. */
   readonly isEncrypted?: boolean;
+  /** The id of the cluster token whose keys it uses. */
+  readonly tokenId?: string | undefined;
+  /** This end has opened it and proven the token, so it needs no other login. */
+  readonly isLoggedIn?: boolean;
   /** The other end's address without its port, for the log. */
   readonly remoteAddress: string;
   /**

@@ -3,7 +3,7 @@
 
 import type { Timer } from "../base/clock.ts";
 import type { Connection, ConnectionHandlers, Dial, DialHandlers } from "./connection.ts";
-import { encodeHello, readHelloAnswer } from "./hello.ts";
+import { type Credentials, encodeHello, readHelloAnswer } from "./hello.ts";
 import type { Hello } from "./hello.ts";
 import { SendQueue } from "./send-queue.ts";
 import type { LinkEnvironment, TransportOptions } from "./transport-options.ts";
@@ -27,8 +27,8 @@ const noBytes = new Uint8Array(0);
 export class Handshake implements DialHandlers {
   readonly #environment: HandshakeEnvironment;
   readonly #owner: HandshakeOwner;
-  readonly #hello: Uint8Array;
-  readonly #okCount: number;
+  readonly #hello: Hello;
+  #credentials: Credentials | null;
   readonly #dial: Dial;
   #over = false;
   #connection: Connection | null = null;
@@ -46,8 +46,8 @@ export class Handshake implements DialHandlers {
     const { credentials, connectionTimeoutMs } = environment.options;
     this.#environment = environment;
     this.#owner = owner;
-    this.#hello = encodeHello(hello, credentials);
-    this.#okCount = credentials === null ? 1 : 2;
+    this.#hello = hello;
+    this.#credentials = credentials;
     this.#dial = environment.network.connect(address.host, address.port, connectionTimeoutMs, this);
   }
 
@@ -69,7 +69,8 @@ export class Handshake implements DialHandlers {
     const { clock, options } = this.#environment;
     this.#timer = clock.after(options.connectionTimeoutMs, () => this.failed("no answer to the hello"));
     this.#queue = new SendQueue(connection);
-    if (!this.#queue.send([this.#hello])) this.failed("connection closed");
+    if (connection.isLoggedIn === true) this.#credentials = null;
+    if (!this.#queue.send([encodeHello(this.#hello, this.#credentials)])) this.failed("connection closed");
   }
 
   failed(reason: string): void {
@@ -82,7 +83,7 @@ export class Handshake implements DialHandlers {
     if (this.#successor !== null) this.#successor.data(chunk);
     if (this.#over) return;
     const answer = Buffer.concat([this.#answer, chunk]);
-    const result = readHelloAnswer(answer, this.#okCount);
+    const result = readHelloAnswer(answer, this.#credentials === null ? 1 : 2);
     if (result.kind === "incomplete") this.#answer = answer;
     else if (result.kind === "refused") this.failed(result.reason);
     else this.#succeed(answer.subarray(result.length), result.process ?? "");

@@ -3,8 +3,7 @@
 
 import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
-import type { Exit } from "../tls/dial.ts";
-import { makeUpgrade } from "../tls/secure-context.ts";
+import { type Exit, exitOf } from "../tls/dial.ts";
 import type { Connection, ConnectionHandlers, Network } from "./connection.ts";
 import { Handshake, type HandshakeOwner } from "./handshake.ts";
 import type { LinkOrder, WantedLink } from "./heartbeats/heartbeat-thread.ts";
@@ -41,7 +40,7 @@ export class HeartbeatLinks {
   /** Opens a link and keeps reopening it, closes one permanently, or sets the encryption. */
   obey(order: LinkOrder): void {
     if (order.kind === "encrypt") {
-      this.#exit = { upgrade: makeUpgrade(order.encryption) };
+      this.#exit = exitOf(order.encryption);
       return;
     }
     const { number } = order;

@@ -82,6 +82,10 @@ export class Link implements ConnectionHandlers {
     return this.#queue.queuedBytes;
   }
 
+  get tokenId(): string | undefined {
+    return this.#connection.tokenId;
+  }
+
   get isEncrypted(): boolean {
     return this.#connection.isEncrypted === true;
   }

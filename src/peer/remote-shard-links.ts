@@ -8,6 +8,7 @@
 
 import { remoteShardLinksLevel } from "../base/version.ts";
 import type { Timer } from "../base/clock.ts";
+import type { LinkJudge } from "../config/link-security.ts";
 import type { NodeId } from "../raft/types.ts";
 import type { Connection, ConnectionHandlers } from "./connection.ts";
 import { type Frame, frameType } from "./frame.ts";
@@ -97,10 +98,12 @@ export class RemoteShardLinks {
     this.#sessions.clear();
   }
 
-  /** As `Transport.closePlainLinks`. */
-  closePlainLinks(): void {
-    for (const { link } of [...this.#sessions, ...this.#byNumber.values()])
-      if (link?.isEncrypted === false) link.breakSoon("links have to be encrypted now");
+  /** Breaks the links that have a problem; new ones follow by themselves. */
+  closeLinks(problemOf: LinkJudge): void {
+    for (const { link } of [...this.#sessions, ...this.#byNumber.values()]) {
+      const problem = link === null ? null : problemOf(link);
+      if (problem !== null) link?.breakSoon(problem);
+    }
   }
 
   /** The number of the link to `node`, which need not be open. */

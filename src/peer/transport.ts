@@ -19,6 +19,7 @@
 
 import { assert } from "../base/assert.ts";
 import type { Timer } from "../base/clock.ts";
+import type { LinkJudge } from "../config/link-security.ts";
 import type { AppendEntries, LogIndex, Member, Message, NodeId } from "../raft/types.ts";
 import { busyHeartbeat, busyResponse, noStanding, type Standing } from "./heartbeats/busy-messages.ts";
 import type { Connection, ConnectionHandlers } from "./connection.ts";
@@ -228,10 +229,11 @@ export class Transport {
     }
   }
 
-  /** Closes the links that are not encrypted; new ones follow by themselves. */
-  closePlainLinks(): void {
+  /** Closes the links that have a problem; new ones follow by themselves. */
+  closeLinks(problemOf: LinkJudge): void {
     const close = (link: Link): void => {
-      if (!link.isEncrypted) link.close("links have to be encrypted now");
+      const problem = problemOf(link);
+      if (problem !== null) link.close(problem);
     };
     for (const peer of [...this.#members.values()]) peer.forEachLink(close);
     for (const { link } of this.#incoming.all()) close(link);

@@ -5,6 +5,7 @@
 import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
+import { requiresToken, tokenIdsOf } from "../config/link-security.ts";
 import type { LocalContext } from "../engine/context.ts";
 import { watchFollowerMode } from "../engine/follower-mode.ts";
 import type { ClientPort, FollowerMode, PeerHello } from "../engine/ports/client-port.ts";
@@ -489,6 +490,7 @@ export class Server implements ServerPort, ClientHost {
       certificateExpiresInSeconds: this.#options.security?.expiresInSeconds ?? null,
       isClusterEnabled: config.get("cluster-enabled"),
       isPasswordRequired: this.access.passwordRequired,
+      ...{ tokenIds: tokenIdsOf(config), isTokenRequired: requiresToken(config) },
       isNodePasswordIgnored: this.access.isNodePasswordIgnored,
       isStandalone: this.followerMode() === "standalone",
       recentPlainRedirects: this.plainRedirects.recentCount,

@@ -10,6 +10,7 @@ import type { ConnectionHandlers } from "../peer/connection.ts";
 import { acceptHandshake, handshakeFault, isTlsFault } from "../tls/accept.ts";
 import { acknowledgeNow } from "../peer/sockets/tcp-option.ts";
 import type { Security } from "../tls/security.ts";
+import { otherTokenFault, tokenIdIn } from "../tls/token-authority.ts";
 import type { Client } from "./client/client.ts";
 import { type ClientSocket, endpointOf } from "./client/peer-connection.ts";
 
@@ -19,6 +20,7 @@ type ClientConnection = Socket<Client | null>;
 const handshakeMsMax = 5000;
 /** The most log lines about refused connections per second; further ones are only counted. */
 const linesPerSecondMax = 5;
+const repeatMsMin = 10_000;
 
 export interface EntranceOptions {
   readonly clock: Clock;
@@ -35,7 +37,16 @@ export interface EntranceOptions {
 interface Newcomer {
   readonly address: string;
   readonly timer: Timer;
+  /** Set if the handshake uses the keys of a token. */
+  readonly tokenId?: string | undefined;
+  /** What has arrived of the ClientHello, while the choice of the keys waits for all of it. */
+  hello?: Buffer;
 }
+
+/** Of a TLS record; its last two bytes are the length of the rest. */
+const recordHeaderBytes = 5;
+const handshakeRecord = 0x16;
+const plaintextPort = "the client used TLS on a plaintext port";
 
 export class TlsEntrance {
   readonly #options: EntranceOptions;
@@ -45,6 +56,7 @@ export class TlsEntrance {
   /** The start of the current second, and the lines in it. */
   #linesSinceMs = 0;
   #lines = 0;
+  #lastOfTokens = { text: "", atMs: 0 };
 
   constructor(options: EntranceOptions) {
     this.#options = options;
@@ -67,7 +79,12 @@ export class TlsEntrance {
 
   /** For the TLS-only port. */
   get listenerHandlers(): SocketHandler<Client | null> {
-    return { open: (socket) => this.accept(socket), data: () => undefined };
+    return {
+      open: (socket) => void this.#begin(socket, true),
+      data: (socket, chunk) => this.#received(socket, chunk, true),
+      end: (socket) => void (this.#newcomers.has(socket) && socket.terminate()),
+      close: (socket) => this.#drop(socket, null),
+    };
   }
 
   /** How many connections are still in their handshake. */
@@ -75,48 +92,75 @@ export class TlsEntrance {
     return this.#newcomers.size;
   }
 
-  /** Starts the handshake on a connection that was just accepted, or whose first bytes are `received`. */
-  accept(socket: ClientConnection, received: Uint8Array | null = null): void {
-    const { clock, security, hasCapacity } = this.#options;
-    // Contrary to Bun's types, a closed socket has no address.
-    const host: string | undefined = socket.remoteAddress;
-    const upgrade = security.entrance;
-    socket.data = null;
-    if (host === undefined || upgrade === null || !hasCapacity()) {
-      socket.terminate();
-      return;
+  /** Takes over a connection that has begun a handshake on the plain port. The returned handlers get the received bytes. */
+  takeOver(socket: ClientSocket): ConnectionHandlers | null {
+    if (!isTcpSocket(socket)) {
+      this.#tell(endpointOf(socket.remoteAddress, socket.remotePort), plaintextPort);
+      return null;
     }
-    const address = endpointOf(host, socket.remotePort);
-    const encrypted = acceptHandshake(socket, upgrade, this.#handlers, { data: null, received });
-    const timer = clock.after(handshakeMsMax, () => {
-      this.#drop(encrypted, "the TLS handshake timed out");
-      encrypted.terminate();
-    });
-    this.#newcomers.set(encrypted, { address, timer });
+    if (!this.#begin(socket, false)) return null;
+    return {
+      data: (chunk) => this.#received(socket, chunk, false),
+      drain: () => undefined,
+      closed: () => this.#drop(socket, null),
+    };
   }
 
-  /**
-   * Takes over a connection that has begun a handshake on the plain port. The returned handlers get the received bytes; null if
-   * TLS is not allowed there.
-   */
-  takeOver(socket: ClientSocket): ConnectionHandlers | null {
-    if (this.#options.security.isForEveryPort && isTcpSocket(socket)) {
-      let hasBegun = false;
-      const begin = (received: Uint8Array): void => {
-        if (!hasBegun) this.accept(socket, received);
-        hasBegun = true;
-      };
-      return { data: begin, drain: () => undefined, closed: () => undefined };
+  #begin(socket: ClientConnection, isOnTlsPort: boolean): boolean {
+    // Contrary to Bun's types, a closed socket has no address.
+    const host: string | undefined = socket.remoteAddress;
+    if (isOnTlsPort) socket.data = null;
+    if (host === undefined || !this.#options.hasCapacity()) {
+      socket.terminate();
+      return false;
     }
-    const address = endpointOf(socket.remoteAddress, socket.remotePort);
-    this.#tell(address, "the client used TLS on a plaintext port");
-    return null;
+    this.#admit(socket, { address: endpointOf(host, socket.remotePort), hello: Buffer.alloc(0) });
+    return true;
+  }
+
+  #admit(socket: ClientConnection, newcomer: Omit<Newcomer, "timer">): void {
+    const timer = this.#options.clock.after(handshakeMsMax, () => {
+      this.#drop(socket, "the TLS handshake timed out");
+      socket.terminate();
+    });
+    this.#newcomers.set(socket, { ...newcomer, timer });
+  }
+
+  /** The runtime also passes the packets of a socket that has been upgraded. */
+  #received(socket: ClientConnection, chunk: Uint8Array, isOnTlsPort: boolean): void {
+    const newcomer = this.#newcomers.get(socket);
+    if (newcomer?.hello === undefined) return;
+    const hello = Buffer.concat([newcomer.hello, chunk]);
+    newcomer.hello = hello;
+    if (isPartOfRecord(hello)) return;
+    const askedId = tokenIdIn(hello);
+    const entrance = this.#options.security.entranceFor(askedId, isOnTlsPort);
+    if (entrance === null) {
+      this.#drop(
+        socket,
+        askedId === undefined ? plaintextPort : "the remote end has a cluster-token, and this node has none",
+      );
+      return socket.terminate();
+    }
+    this.#drop(socket, null);
+    socket.data = null;
+    const { tokenId, upgrade } = entrance;
+    const encrypted = acceptHandshake(socket, upgrade, this.#handlers, { data: null, received: hello });
+    this.#admit(encrypted, { address: newcomer.address, tokenId });
+    if (tokenId !== undefined && askedId !== tokenId)
+      this.#tell(newcomer.address, otherTokenFault(askedId!, tokenId));
   }
 
   #shookHands(socket: ClientConnection, isDone: boolean, error: Error | null): void {
     // Bun's types do not say it: there may be none.
     const certificate: X509Certificate | undefined = isDone ? socket.getPeerX509Certificate() : undefined;
-    const isWelcome = this.#options.security.isWelcome(certificate !== undefined, socket.authorized);
+    const isCertified = certificate !== undefined && socket.authorized;
+    const tokenId = this.#newcomers.get(socket)?.tokenId;
+    const { opened, security } = this.#options;
+    const isWelcome =
+      tokenId === undefined
+        ? security.isWelcome(certificate !== undefined, socket.authorized)
+        : isCertified || certificate === undefined;
     if (!isDone || !isWelcome) {
       this.#drop(socket, handshakeFault(error));
       socket.terminate();
@@ -125,9 +169,8 @@ export class TlsEntrance {
     this.#drop(socket, null);
     // The client sends the last message of the handshake, and no reply would carry its ACK before the first command.
     acknowledgeNow(socket);
-    const isCertified = certificate !== undefined && socket.authorized;
-    const userNames = isCertified ? this.#options.security.usersNamedBy(certificate) : [];
-    this.#options.opened(socket, { isCertified, userNames });
+    if (tokenId !== undefined) opened(socket, { isCertified, userNames: [], tokenId });
+    else opened(socket, { isCertified, userNames: isCertified ? security.usersNamedBy(certificate) : [] });
   }
 
   /** A TLS error on the connection, or an exception from one of our handlers. */
@@ -154,6 +197,12 @@ export class TlsEntrance {
   #tell(address: string, reason: string): void {
     const { clock, logger } = this.#options;
     const nowMs = clock.monotonicMs();
+    const repeated = `${address.replace(/\d+$/, "")} ${reason}`;
+    // A node with the wrong token tries again several times a second.
+    if (reason.includes("cluster-token")) {
+      if (repeated === this.#lastOfTokens.text && nowMs - this.#lastOfTokens.atMs < repeatMsMin) return;
+      this.#lastOfTokens = { text: repeated, atMs: nowMs };
+    }
     if (nowMs - this.#linesSinceMs >= 1000) {
       const untold = this.#lines - linesPerSecondMax;
       if (untold > 0) logger.notice(`${untold} more encrypted connections failed and were not logged`);
@@ -164,6 +213,12 @@ export class TlsEntrance {
     if (this.#lines <= linesPerSecondMax)
       logger.notice(`Encrypted connection from ${address} ended: ${reason}`);
   }
+}
+
+/** Whether the bytes begin a TLS record of the handshake, and lack its end. */
+function isPartOfRecord(bytes: Buffer): boolean {
+  if (bytes[0] !== handshakeRecord) return false;
+  return bytes.length < recordHeaderBytes || bytes.length < recordHeaderBytes + bytes.readUInt16BE(3);
 }
 
 function isTcpSocket(socket: ClientSocket): socket is ClientSocket & ClientConnection {

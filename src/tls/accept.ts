@@ -12,14 +12,14 @@ export function acceptHandshake<Data>(
   socket: Socket<Data>,
   upgrade: Upgrade,
   handlers: SocketHandler<Data>,
-  { data, received }: { readonly data: Data; readonly received: Uint8Array | null },
+  { data, received }: { readonly data: Data; readonly received: Uint8Array },
 ): Socket<Data> {
   const options = {
     isServer: true,
     tls: { ...upgrade },
     data,
     socket: handlers,
-    ...(received === null ? {} : { initialData: received }),
+    initialData: received,
   };
   const [, encrypted] = socket.upgradeTLS<Data>(options);
   return encrypted;

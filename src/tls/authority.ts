@@ -39,9 +39,12 @@ const serverAndClient = [purposeIds.server, purposeIds.client];
 const signsCertificates = der.bits(Buffer.of(0b0000_0110), 1);
 const signsHandshakes = der.bits(Buffer.of(0b1000_0000), 7);
 
-/** Makes an authority, which vouches for itself. */
-export function makeAuthority(request: Omit<CertificateRequest, "hosts">): IssuedCertificate {
-  const { publicKey, privateKey } = crypto().generateKeyPairSync("ec", { namedCurve: "P-256" });
+/** Makes an authority, which vouches for itself. With another's `publicKey` it serves to trust that one: nobody verifies a root's signature. */
+export function makeAuthority(
+  request: Omit<CertificateRequest, "hosts">,
+  privateKey = crypto().generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey,
+  publicKey = crypto().createPublicKey(privateKey),
+): IssuedCertificate {
   const self = { name: nameOf(request.name), key: privateKey, keyId: keyIdOf(publicKey) };
   const extra = [
     extension(extensions.constraints, der.sequence(der.yes()), true),

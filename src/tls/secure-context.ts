@@ -17,7 +17,7 @@ export type Demand = "nothing" | "certificate" | "valid certificate";
 
 export interface ContextOptions {
   /** Null for a client that shows none. */
-  readonly keyPair: KeyPair | null;
+  readonly keyPair: Pick<KeyPair, "chain" | "key"> | null;
   /** The trusted CAs as PEM. Without any, the runtime's built-in CAs are used. */
   readonly authorities: readonly string[];
   /** As in tls-protocols; "" for the default. */
@@ -51,7 +51,7 @@ export interface HttpsOptions {
 
 /** The same certificate, protocols and ciphers for an HTTP port. */
 export function httpsOptionsOf(
-  wanted: Omit<ContextOptions, "demand"> & { readonly keyPair: KeyPair },
+  wanted: Omit<ContextOptions, "demand"> & { readonly keyPair: Pick<KeyPair, "chain" | "key"> },
 ): HttpsOptions {
   const { keyPair, ciphers, protocols } = wanted;
   // The numbers of the protocol: 0x301 is TLS 1.0.

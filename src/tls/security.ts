@@ -1,13 +1,15 @@
 // The certificate of this process and the TLS settings that follow from it. The files are checked for changes on a new connection,
 // at most once a second, so replacing them needs no further step. Unusable files are logged, and the last usable ones stay in use.
 // That includes a replacement which peers would refuse for a reason that does not apply to the certificate in use.
+// With a token, links use its keys instead, and so do clients if there are no files.
 
 import type { X509Certificate } from "node:crypto";
-import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import { type Config, linkEncryptionIn, linkEncryptionOf, type OptionReader } from "../config/config.ts";
+import { requiresToken, tokenIdsOf } from "../config/link-security.ts";
 import type { OptionValue } from "../config/options.ts";
+import { clusterTokensIn } from "../config/tokens.ts";
 import { type Fault, faultsOf, type Use, usageFault } from "./certificate-checks.ts";
 import { namesIn } from "./certificate-fields.ts";
 import {
@@ -17,7 +19,8 @@ import {
   readKeyPair,
   stateOfFiles,
 } from "./certificate-files.ts";
-import type { Exit } from "./dial.ts";
+import { type Exit, exitOf, type ExitStep } from "./dial.ts";
+import { ownHostsOf } from "./own-hosts.ts";
 import {
   type ContextOptions,
   type Demand,
@@ -26,6 +29,7 @@ import {
   makeUpgrade,
   type Upgrade,
 } from "./secure-context.ts";
+import { type ClientSettings, type Entrance, gatewayExitSteps, TokenContexts } from "./token-contexts.ts";
 
 export interface SecurityOptions {
   readonly config: Config;
@@ -45,10 +49,12 @@ interface Materials {
   /** For connections that others open. */
   readonly entrance: Upgrade;
   readonly https: HttpsOptions;
-  /** The TLS context for outgoing connections, and the settings that it was built from. */
-  readonly exit: Upgrade;
-  readonly exitRequest: ContextOptions;
+  /** For outgoing connections. */
+  readonly exit: ContextOptions;
 }
+
+/** Whom a process connects to, and as who. */
+export type ExitPurpose = "link" | "user" | "outside";
 
 /** Options from which the materials follow. */
 const fileOptions = [
@@ -70,6 +76,9 @@ const otherOptions = [
   "tls-prefer-server-ciphers",
   "tls-session-caching",
   "tls-session-cache-timeout",
+  "cluster-token",
+  "cluster-password",
+  "gateway-token",
 ] as const;
 const demands: Readonly<Record<OptionValue<"tls-auth-clients">, Demand>> = {
   no: "nothing",
@@ -86,6 +95,14 @@ export class Security {
   #materials: Materials | null = null;
   /** What follows from options that are about to be set. */
   #approved: Materials | null = null;
+  #tokens: TokenContexts | null = null;
+  /** What `#tokens` was made from. */
+  #tokensSource = "";
+  /** They are made when they are first needed. */
+  readonly #exits = new Map<
+    ExitPurpose,
+    { readonly steps: readonly ExitStep[]; readonly exit: Exit | null }
+  >();
   #hasBegun = false;
   #polledAtMs = 0;
   /** The last problem with the files, so that it is logged only once. */
@@ -102,6 +119,14 @@ export class Security {
     this.#options = options;
     const { config } = options;
     this.#use(materialsOf((name) => config.get(name)));
+    const unverifiable = (read: OptionReader): string | null =>
+      read("tls-auth-clients") === "yes" && read("tls-port") !== 0 && servesClientsByToken(read)
+        ? "tls-auth-clients yes needs tls-cert-file, tls-key-file and tls-ca-cert-file: a cluster-token issues no certificates for clients"
+        : null;
+    const problem =
+      config.origin("tls-auth-clients").kind === "default" ? null : unverifiable((name) => config.get(name));
+    if (problem !== null) throw new CertificateError(problem);
+    config.judge(["tls-auth-clients"], unverifiable);
     const names = [...fileOptions, ...otherOptions];
     config.judge(names, (proposed) => this.#faultOf(proposed));
     for (const name of names) config.onChange(name, () => this.#use(this.#approved));
@@ -110,6 +135,9 @@ export class Security {
   /** Starts to log which certificate is in use, and when it expires. */
   begin(): void {
     this.#hasBegun = true;
+    const ids = tokenIdsOf(this.#options.config);
+    if (ids.length > 0)
+      this.#options.logger.notice(`Links use the token with the id ${ids.join(", or else ")}`);
     this.#describe();
     this.#watchExpiry();
   }
@@ -131,19 +159,33 @@ export class Security {
   /** For the HTTP ports; null without a certificate. */
   get https(): HttpsOptions | null {
     this.#poll();
-    return this.#materials?.https ?? null;
+    return this.#https;
   }
 
-  /** The TLS context for incoming connections. */
-  get entrance(): Upgrade | null {
+  get #https(): HttpsOptions | null {
+    return this.#materials?.https ?? this.#tokens?.https ?? null;
+  }
+
+  /** For a connection that asks for the token `tokenId`, or for none; null if it cannot have TLS. */
+  entranceFor(tokenId: string | undefined, isOnTlsPort: boolean): Entrance | null {
     this.#poll();
-    return this.#materials?.entrance ?? null;
+    if (tokenId !== undefined && this.#tokens !== null) return this.#tokens.entranceFor(tokenId);
+    if (this.#materials === null) return this.#tokens?.clientEntrance ?? null;
+    // Other nodes connect to the plain port.
+    const isOffered = isOnTlsPort || linkEncryptionOf(this.#options.config) !== "no";
+    return isOffered ? { upgrade: this.#materials.entrance } : null;
   }
 
   /** Whether a client with an invalid certificate, or with none, may connect. */
   isWelcome(hasShownOne: boolean, isCertified: boolean): boolean {
-    const wanted = this.#options.config.get("tls-auth-clients");
+    const wanted = this.#materials === null ? "no" : this.#options.config.get("tls-auth-clients");
     return isCertified || wanted === "no" || (wanted === "optional" && !hasShownOne);
+  }
+
+  /** Clients have no other way in than with a certificate. */
+  get needsCertificate(): boolean {
+    const { config } = this.#options;
+    return config.get("port") === 0 && config.get("tls-port") !== 0 && !this.isWelcome(false, false);
   }
 
   /** The user names in a client's valid certificate, according to tls-auth-clients-user. */
@@ -152,26 +194,37 @@ export class Security {
     return kind === "off" ? [] : namesIn(raw, kind);
   }
 
-  /** Whether the plain `port` also accepts TLS, because other nodes connect there. */
-  get isForEveryPort(): boolean {
-    return linkEncryptionOf(this.#options.config) !== "no";
+  /** How outgoing connections are encrypted; null when they are not. */
+  exitFor(purpose: ExitPurpose): Exit | null {
+    return this.#exitFor(purpose).exit;
   }
 
-  /** How connections to other nodes are encrypted; null when they are not. */
-  get exit(): Exit | null {
-    const wanted = linkEncryptionOf(this.#options.config);
-    if (wanted === "no") return null;
-    this.#poll();
-    assert(this.#materials !== null, "a certificate where links are encrypted");
-    const { exit: upgrade } = this.#materials;
-    return wanted === "yes" ? { upgrade } : { upgrade, fellBack: this.#fellBack };
+  /** The same for the links of another thread, which has to make the contexts itself. */
+  get linkSteps(): readonly ExitStep[] | null {
+    const { steps } = this.#exitFor("link");
+    return steps.length === 0 ? null : steps;
   }
 
-  /** The same for another thread, which has to make the upgrade itself; null when connections to other nodes are not encrypted. */
-  get exitRequest(): ContextOptions | null {
-    if (linkEncryptionOf(this.#options.config) === "no") return null;
-    this.#poll();
-    return this.#materials?.exitRequest ?? null;
+  #exitFor(purpose: ExitPurpose): { readonly steps: readonly ExitStep[]; readonly exit: Exit | null } {
+    const { config } = this.#options;
+    const wanted = linkEncryptionOf(config);
+    if (wanted !== "no") this.#poll();
+    return this.#exits.getOrInsertComputed(purpose, () => {
+      const byToken = this.#tokenSteps(purpose);
+      const isOnlyToken = byToken.length > 0 && requiresToken(config);
+      const byFiles = wanted === "no" || isOnlyToken ? [] : [{ context: this.#materials!.exit }];
+      const steps = [...byToken, ...byFiles];
+      return { steps, exit: exitOf(steps, wanted === "yes" || isOnlyToken ? undefined : this.#fellBack) };
+    });
+  }
+
+  #tokenSteps(purpose: ExitPurpose): readonly ExitStep[] {
+    const { config } = this.#options;
+    if (purpose === "outside") return [];
+    if (config.get("role") === "gateway") return gatewayExitSteps(config.get("gateway-token"));
+    // A node that asks clients for certificates takes a user's connection only with one.
+    if (purpose === "user" && this.needsCertificate) return [];
+    return this.#tokens?.exitSteps(purpose === "link") ?? [];
   }
 
   readonly #fellBack = (host: string, reason: string): void => {
@@ -234,17 +287,44 @@ export class Security {
     this.#polledAtMs = nowMs;
     const { config } = this.#options;
     // Unusable files are tried again, because they may have been half written.
-    if (this.#materials?.filesState !== filesStateOf((name) => config.get(name))) this.reload();
+    const haveFilesChanged =
+      this.#materials !== null && this.#materials.filesState !== filesStateOf((name) => config.get(name));
+    if (haveFilesChanged || this.#tokensSource !== this.#wantedTokensSource) this.reload();
   }
 
   #use(materials: Materials | null): void {
     const isNew = printsOf(materials) !== printsOf(this.#materials);
-    const isHttpsNew = !Bun.deepEquals(materials?.https, this.#materials?.https);
+    const https = this.#https;
     this.#materials = materials;
+    this.#renewTokens();
+    this.#exits.clear();
     this.#problem = "";
     if (isNew) this.#describe();
-    if (isHttpsNew) this.#options.renewed?.();
+    if (!Bun.deepEquals(https, this.#https)) this.#options.renewed?.();
     this.onChange?.();
+  }
+
+  /** Changes whenever the certificates of the tokens have to. */
+  get #wantedTokensSource(): string {
+    const { config } = this.#options;
+    const text = config.get("cluster-token");
+    if (text === "") return "";
+    return JSON.stringify([
+      text,
+      ownHostsOf(config, this.ownHost),
+      clientSettingsOf((name) => config.get(name)),
+    ]);
+  }
+
+  #renewTokens(): void {
+    const { config } = this.#options;
+    const source = this.#wantedTokensSource;
+    if (source === this.#tokensSource) return;
+    this.#tokensSource = source;
+    const tokens = clusterTokensIn(config.get("cluster-token"));
+    const settings = clientSettingsOf((name) => config.get(name));
+    this.#tokens =
+      tokens.length === 0 ? null : new TokenContexts(tokens, ownHostsOf(config, this.ownHost), settings);
   }
 
   #describe(): void {
@@ -295,7 +375,7 @@ function materialsOf(read: OptionReader): Materials | null {
   const certFile = read("tls-cert-file");
   const keyFile = read("tls-key-file");
   const areLinksEncrypted = linkEncryptionIn(read) !== "no";
-  if (read("tls-port") === 0 && !areLinksEncrypted) return null;
+  if ((read("tls-port") === 0 && !areLinksEncrypted) || servesClientsByToken(read)) return null;
   if (certFile === "" || keyFile === "")
     throw new CertificateError(
       `${areLinksEncrypted ? "tls-cluster" : "tls-port"} needs a certificate: set tls-cert-file and tls-key-file`,
@@ -312,19 +392,12 @@ function materialsOf(read: OptionReader): Materials | null {
         : "tls-auth-clients needs tls-ca-cert-file or tls-ca-cert-dir to verify client certificates; or set tls-auth-clients no",
     );
   }
-  const common = {
-    keyPair,
-    authorities,
-    protocols: read("tls-protocols"),
-    ciphers: read("tls-ciphers"),
-    prefersOwnCiphers: read("tls-prefer-server-ciphers"),
-    sessionSeconds: read("tls-session-caching") ? read("tls-session-cache-timeout") : 0,
-  };
+  const common = { keyPair, authorities, ...clientSettingsOf(read) };
   // Nodes connect to the same port as clients, and must be asked for their certificates.
   const asked = areLinksEncrypted && demand === "nothing" ? "certificate" : demand;
   const shownToNodes = clientKeyPair(read) ?? keyPair;
   const ofServers = areLinksEncrypted ? readAuthorities(place, ["server"]) : authorities;
-  const exitRequest: ContextOptions = {
+  const exit: ContextOptions = {
     ...common,
     keyPair: shownToNodes,
     authorities: ofServers,
@@ -343,8 +416,22 @@ function materialsOf(read: OptionReader): Materials | null {
     uses,
     entrance: makeUpgrade({ ...common, demand: asked }),
     https: httpsOptionsOf(common),
-    exit: makeUpgrade(exitRequest),
-    exitRequest,
+    exit,
+  };
+}
+
+/** Whether the certificate for clients is that of the token. */
+function servesClientsByToken(read: OptionReader): boolean {
+  const hasFiles = fileOptions.some((name) => read(name) !== "");
+  return read("cluster-token") !== "" && !hasFiles && linkEncryptionIn(read) === "no";
+}
+
+function clientSettingsOf(read: OptionReader): ClientSettings {
+  return {
+    protocols: read("tls-protocols"),
+    ciphers: read("tls-ciphers"),
+    prefersOwnCiphers: read("tls-prefer-server-ciphers"),
+    sessionSeconds: read("tls-session-caching") ? read("tls-session-cache-timeout") : 0,
   };
 }
 

@@ -3,6 +3,8 @@
 import { takeoverLevel } from "../../base/version.ts";
 import { startExitStatus, usageError } from "../../config/config-error.ts";
 import { type Config, linkEncryptionOf } from "../../config/config.ts";
+import { requiresToken } from "../../config/link-security.ts";
+import { clusterTokensIn } from "../../config/tokens.ts";
 import { adoptDefinitions } from "../../shard-entries/definition-entries.ts";
 import { keepSlots } from "../../shard-entries/shard-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
@@ -13,7 +15,7 @@ import { formatSlots, rangesOf } from "../../shard-state/slots.ts";
 import type { SlotFate } from "../../shard-state/takeover-plan.ts";
 import type { DataDirectory } from "../../storage/data-directory.ts";
 import { askNodeWithin } from "../ask-node.ts";
-import { encryptConnections } from "../encryption.ts";
+import { encryptByToken, encryptConnections } from "../encryption.ts";
 import { addressArgument } from "../flags.ts";
 import { founderAddress, founderAt, sizeOf, stateOf } from "../founding.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
@@ -113,9 +115,10 @@ export async function rejoin(
   }
 }
 
-/** Connects as the new node will: with the cluster password, and by TLS if the links between nodes use it. */
+/** Connects as the new node will: with the token; or with the cluster password, and by TLS if the links between nodes use it. */
 function askAsNode(config: Config): AskNode {
-  if (linkEncryptionOf(config) === "yes") {
+  if (requiresToken(config)) encryptByToken(clusterTokensIn(config.get("cluster-token")), true);
+  else if (linkEncryptionOf(config) === "yes") {
     const isOwnPair = config.get("tls-client-cert-file") !== "";
     const flags = new Map([
       ["tls", ""],

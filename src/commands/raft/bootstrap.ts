@@ -6,6 +6,7 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { isWord } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
+import { nodeRefusal } from "./known-nodes.ts";
 
 const bootstrap = localCommand({
   ...raftFacts,
@@ -16,7 +17,9 @@ const bootstrap = localCommand({
   syntax: `operation=<STATE | MEET <address nonce> | PROMISE <founder-address [address-that-gave-way...]> |
     COMPARE <cluster-id node-id:int index:int term:int checksum:int>>`,
   isAllowedForNodes: true,
-  run({ reply, cluster, server }, args) {
+  run({ client, cluster, config, reply, server }, args) {
+    const insecure = config.get("cluster-token") === "" ? null : nodeRefusal(client, config);
+    if (insecure !== null) return reply.error(insecure);
     const word = args[1] as string;
     const isMeeting = isWord(word, "meet") && args.length === 4;
     if (isMeeting || (isWord(word, "state") && args.length === 2)) {

@@ -7,7 +7,7 @@ import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { localCommand } from "../../engine/command.ts";
 import { raftFacts } from "./facts.ts";
-import { mayBeNode } from "./known-nodes.ts";
+import { nodeRefusal } from "./known-nodes.ts";
 import { answerTexts } from "../../shard-entries/cross-shard/parts.ts";
 
 /** The longest time that a poll stays unanswered. */
@@ -41,7 +41,8 @@ export const changesCommand = localCommand({
   isAllowedForNodes: true,
   run({ client, cluster, config, reply, server }, [, shardId, kind, bufferId = "", ...numbers]) {
     const [count = null, revision = null, readerId = null] = numbers.map((text) => parseSafeInteger(text));
-    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    const insecure = nodeRefusal(client, config);
+    if (insecure !== null) return reply.error(insecure);
     if ((kind !== "keys" && kind !== "events") || count === null || revision === null)
       return reply.error(errors.syntax);
     if (cluster.keyspace?.shard?.id !== shardId) return reply.error(shardErrors.otherShard);

@@ -6,7 +6,7 @@ import { localCommand } from "../../engine/command.ts";
 import { errors } from "../../resp/errors.ts";
 import { gatewayErrors } from "../../resp/gateway-errors.ts";
 import { raftFacts } from "./facts.ts";
-import { mayBeNode } from "./known-nodes.ts";
+import { gatewayRefusal } from "./known-nodes.ts";
 
 /** `RAFT.GATEWAY version cluster-id via to address secret user`. An empty cluster id and the node id 0 stand for any. */
 export const gatewayCommand = localCommand({
@@ -35,7 +35,8 @@ export const gatewayCommand = localCommand({
     const isPrintable = /^[\w.%:/[\]-]{0,300}$/.test(address) && /^\w{32,64}$/.test(secret);
     if (version == null || via == null || to == null || !isPrintable)
       return reply.error(errors.invalidArgument);
-    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    const insecure = gatewayRefusal({ client, config, server });
+    if (insecure !== null) return reply.error(insecure);
     // Only a member that relays a link has a node's login.
     if (client.access.isNode && via === 0) return reply.error(gatewayErrors.clusterPassword);
     const hello = {

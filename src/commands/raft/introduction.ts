@@ -13,7 +13,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import { raftFacts } from "./facts.ts";
-import { mayBeNode } from "./known-nodes.ts";
+import { nodeRefusal } from "./known-nodes.ts";
 import { mayJoin, gossipArgs, gossipOf, shardCommand } from "../../shard-entries/shard-entries.ts";
 import { shardedClusterCommand } from "../../shard-entries/sharded-cluster-entries.ts";
 
@@ -75,11 +75,12 @@ const introduce = localCommand({
       shard?.id ?? cluster.clusterId,
       isForSuccessor ? call.with(1, shard.id) : call,
     );
-    if (args === null || cluster.clusterId === "" || !mayBeNode(client, config)) return null;
+    if (args === null || cluster.clusterId === "" || nodeRefusal(client, config) !== null) return null;
     return { args, answer: (context, encoded) => context.client.pass(encoded) };
   },
   run({ reply, client, cluster, config }, args) {
-    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    const insecure = nodeRefusal(client, config);
+    if (insecure !== null) return reply.error(insecure);
     const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;
     if (args[1] === "begin" && cluster.clusterId === "" && !isToJoin) {
       const initialized = cluster.life.initShard([]);

@@ -9,7 +9,7 @@ import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { isWord, parseAddress, parseNodeId } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
-import { mayBeNode } from "./known-nodes.ts";
+import { nodeRefusal } from "./known-nodes.ts";
 import { type AddResult, type NewNode } from "../../engine/ports/membership-port.ts";
 
 const clusterIdLength = 32;
@@ -77,7 +77,7 @@ const node = localCommand({
     // These two have something to say to a node that does not lead, too.
     if (asksForPlace(word, "add")) return runAdd(context, args);
     if (isWord(word, "move")) return runMove(context, args);
-    const error = port.leaderError(client.encryption !== null);
+    const error = port.leaderError(client.link.isEncrypted);
     if (error !== null) return reply.error(error);
     if (isWord(word, "remove")) runRemove(context, args);
     else if (isWord(word, "promote") || isWord(word, "demote")) runSetVoting(context, args);
@@ -92,7 +92,8 @@ function runAdd(context: LocalContext, args: readonly string[]): void {
   const { client, reply, config } = context;
   if (args.length < 4 || args.length > 6) return reply.error(errorFor.wrongArity("raft.node"));
   // A node that wants to join says which cluster it means, and what it can do; a person who adds one need not.
-  if (args[4] !== undefined && !mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+  const insecure = args[4] === undefined ? null : nodeRefusal(client, config);
+  if (insecure !== null) return reply.error(insecure);
   const clusterName = args[4] ?? config.get("cluster-name");
   if (clusterName !== config.get("cluster-name")) return reply.error(errors.otherClusterName);
   const id = parseNodeId(args[2] as string, 0);

@@ -7,7 +7,7 @@ import { errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { parseNodeId } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
-import { mayBeNode } from "./known-nodes.ts";
+import { nodeRefusal } from "./known-nodes.ts";
 
 const channels: ReadonlyMap<string, PeerHello["channel"]> = new Map([
   ["control", "control"],
@@ -31,7 +31,8 @@ const peer = localCommand({
   run({ reply, client, cluster, config }, args) {
     const hello = parseHello(args);
     if (hello === null) return reply.error(errors.invalidArgument);
-    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    const insecure = nodeRefusal(client, config);
+    if (insecure !== null) return reply.error(insecure);
     const error = cluster.peerError(hello);
     if (error !== null) return reply.error(error);
     const { process } = cluster.life;

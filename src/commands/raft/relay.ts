@@ -10,7 +10,7 @@ import { isPledged } from "../../shard-state/sharded-cluster.ts";
 import { type Forwarded, type LocalCommand, localCommand } from "../../engine/command.ts";
 import { isWitnessSetting } from "../../shard-state/witnesses.ts";
 import { raftFacts } from "./facts.ts";
-import { mayBeNode } from "./known-nodes.ts";
+import { nodeRefusal } from "./known-nodes.ts";
 import { defineCommand, hasNewDefinitions } from "../../shard-entries/definition-entries.ts";
 import { isTargetWord, migrationEntryCommand } from "../../shard-entries/migration-entries.ts";
 import { requeueCommand } from "../waiting/requeue.ts";
@@ -36,7 +36,7 @@ const relay = localCommand({
     const { keyspace } = cluster;
     const shard = keyspace?.shard ?? null;
     if (keyspace === null || shard === null || shard.id !== id) return null;
-    if (!mayBeNode(client, config) || !isForOthers(call)) return null;
+    if (nodeRefusal(client, config) !== null || !isForOthers(call)) return null;
     // Changes that this shard already has are not logged again.
     if (call[0] === shardedClusterCommand.name && call[1] === "part" && shard.departed.has(call[3] ?? ""))
       return null;
@@ -52,7 +52,8 @@ const relay = localCommand({
   run({ reply, cluster, client, config }, [, id, ...words]) {
     const { call } = callIn(words);
     const shard = cluster.keyspace?.shard ?? null;
-    if (!mayBeNode(client, config)) reply.error(errors.linkNotEncrypted);
+    const insecure = nodeRefusal(client, config);
+    if (insecure !== null) reply.error(insecure);
     else if (shard?.id !== id) reply.error(shardErrors.otherShard);
     else if (call[0] === shardCommand.name && !isOfShardedCluster(shard, call))
       reply.error(shardErrors.otherShardedCluster);

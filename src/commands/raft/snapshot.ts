@@ -41,7 +41,7 @@ function runCreate({ reply, client, cluster }: LocalContext, word: string | unde
       : (["rdb", "member"] as const).find((each) => each === word.toLowerCase());
   if (format === undefined) return reply.error(errors.syntax);
   const error =
-    cluster.stateError() ?? (format === "member" ? null : cluster.leaderError(client.encryption !== null));
+    cluster.stateError() ?? (format === "member" ? null : cluster.leaderError(client.link.isEncrypted));
   if (error !== null) return reply.error(error);
   const later = client.answerLater();
   cluster.snapshots.lendSnapshot(format, (result) =>

@@ -3,7 +3,7 @@
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { errors } from "../../resp/errors.ts";
 import { raftFacts } from "./facts.ts";
-import { mayBeNode } from "./known-nodes.ts";
+import { nodeRefusal } from "./known-nodes.ts";
 
 /** Answers the applied index, the digest of the state, and the state itself unless the witness has named that digest. */
 const witness = localCommand({
@@ -16,7 +16,8 @@ const witness = localCommand({
   isAllowedForNodes: true,
   syntax: "cluster-id digest",
   run({ client, cluster, config, reply }, [, clusterId, known]) {
-    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    const insecure = nodeRefusal(client, config);
+    if (insecure !== null) return reply.error(insecure);
     if (clusterId !== cluster.clusterId) return reply.error(errors.otherClusterId);
     const state = cluster.stateForWitness;
     if (state === null) return reply.error(errors.notLeader);

@@ -8,7 +8,7 @@ import type { DelegatedQuery } from "../../engine/ports/calls-port.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { errors } from "../../resp/errors.ts";
 import { raftFacts } from "../raft/facts.ts";
-import { mayBeNode } from "../raft/known-nodes.ts";
+import { nodeRefusal } from "../raft/known-nodes.ts";
 
 export const delegatedQueryCommand = localCommand({
   ...raftFacts,
@@ -24,7 +24,8 @@ export const delegatedQueryCommand = localCommand({
   arity: -7,
   syntax: "cluster-id protocol:int user argument...",
   run({ client, cluster, config, reply }, [, clusterId, protocol, user = "", ...rest]) {
-    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    const insecure = nodeRefusal(client, config);
+    if (insecure !== null) return reply.error(insecure);
     if (clusterId !== cluster.clusterId) return reply.nil();
     const dbIndex = /^\d+$/.test(rest[0]!) ? Number(rest.shift()) : 0;
     if (dbIndex >= databaseCount) return reply.error(errors.databaseOutOfRange);

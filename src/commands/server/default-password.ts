@@ -7,10 +7,10 @@ import { passwordHash } from "../../engine/permissions/password.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
-import { errorFor, errors } from "../../resp/errors.ts";
+import { errorFor } from "../../resp/errors.ts";
 import { localCommand } from "../../engine/command.ts";
 import { raftFacts } from "../raft/facts.ts";
-import { mayBeNode } from "../raft/known-nodes.ts";
+import { nodeRefusal } from "../raft/known-nodes.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { addressParts } from "../../shard-state/remote-shard.ts";
 
@@ -33,16 +33,17 @@ export const nodePasswordCommand = localCommand({
   syntax: "password",
   isSecret: () => true,
   run({ client, config, reply }, [, password = ""]) {
-    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    const insecure = nodeRefusal(client, config);
+    if (insecure !== null) return reply.error(insecure);
     config.set(["requirepass", password]);
     reply.ok();
   },
 });
 
-/** `done` gets the error reply, or null once all shards have the password. "" removes it. `login` is this node's after the CONFIG SET. */
+/** `done` gets the error reply, or null once all shards have the password. "" removes it. `login` is this node's after the CONFIG SET; null with a token. */
 export function setDefaultPassword(
   cluster: ClusterPort,
-  { password, login }: { readonly password: string; readonly login: ClusterLogin },
+  { password, login }: { readonly password: string; readonly login: ClusterLogin | null },
   done: (error: string | null) => void,
 ): void {
   const rules = password === "" ? ["nopass"] : ["resetpass", `#${passwordHash(password)}`];
@@ -54,7 +55,7 @@ export function setDefaultPassword(
       else if (!cluster.pushUsers([defaultUserName], pushed)) pushed(true);
     });
   const others = otherNodes(cluster);
-  if (password === "" || others.length === 0) return write();
+  if (password === "" || others.length === 0 || login === null) return write();
   if (login.password === "") return done(errorFor.passwordCutsLinks("this node has no cluster-password"));
   findOtherLogin(cluster, others, login, (address) => {
     if (address === null) return write();

@@ -6,6 +6,7 @@
 
 import { sharedSettingsLevel } from "../../base/version.ts";
 import type { NameStyle, PlannedSet } from "../../config/config.ts";
+import { requiresToken } from "../../config/link-security.ts";
 import { findOption, type NamedRow } from "../../config/options.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -107,7 +108,7 @@ export function runSet(
     user: planned.textOf("cluster-user") ?? config.get("cluster-user"),
     password: planned.textOf("cluster-password") ?? config.get("cluster-password"),
   };
-  setDefaultPassword(cluster, { password, login }, setShared);
+  setDefaultPassword(cluster, { password, login: requiresToken(config) ? null : login }, setShared);
 }
 
 /** The new password of the user `default`, if the CONFIG SET has one and this node is a member of a cluster. */

@@ -16,6 +16,9 @@ import { hasBlank, Selector } from "./selector.ts";
 /** The user that a connection has before it logs in. */
 export const defaultUserName = "default";
 
+/** The user of connections that have proven the cluster's token. It may do everything. Nobody can define it, or log in as it. */
+export const tokenUserName = "cluster token";
+
 /** Longest name of a user, in bytes: it travels with each of the user's commands. The empty name stands for the node itself there. */
 const nameBytesMax = 1024;
 
@@ -23,6 +26,11 @@ const nameBytesMax = 1024;
 export function userNameProblem(name: string): string | null {
   if (hasBlank(name)) return errors.userNameInvalid;
   return name === "" || name.length > nameBytesMax ? errors.userNameLength : null;
+}
+
+/** Whether the user exists without a definition. */
+export function isBuiltIn(name: string): boolean {
+  return name === defaultUserName || name === tokenUserName;
 }
 
 /** In the kept form, for the password that each node's requirepass says. */
@@ -57,12 +65,12 @@ export class User {
     this.name = name;
   }
 
-  /** What `name` is before anybody has said anything about it: `default` may do everything, any other nothing. */
+  /** What `name` is before anybody has said anything about it: a built-in user may do everything, any other nothing. */
   static initial(name: string, table: CommandTable): User {
     const user = new User(name);
-    if (name !== defaultUserName) return user;
-    for (const rule of ["on", "~*", "&*", "+@all"]) user.apply(rule, table);
-    user.hasNodePassword = true;
+    if (!isBuiltIn(name)) return user;
+    for (const rule of ["~*", "&*", "+@all"]) user.apply(rule, table);
+    user.isEnabled = user.hasNodePassword = name === defaultUserName;
     return user;
   }
 

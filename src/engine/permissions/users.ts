@@ -5,7 +5,7 @@ import { assert } from "../../base/assert.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import type { DataContext } from "../context.ts";
 import type { CommandTable } from "../table.ts";
-import { defaultUserName, User } from "./user.ts";
+import { defaultUserName, isBuiltIn, User } from "./user.ts";
 
 /** Built users that nobody has asked for since they were deleted; more than so many are forgotten. */
 const staleCountMax = 1000;
@@ -24,7 +24,7 @@ export class Users {
   /** The user of this name, not to be changed; undefined when there is none. There always is `default`. */
   get(name: string): User | undefined {
     const text = this.#definitions.get("user", name);
-    if (text === undefined && name !== defaultUserName) return undefined;
+    if (text === undefined && !isBuiltIn(name)) return undefined;
     const built = this.#built.get(name);
     if (built !== undefined && built.text === text) return built.user;
     if (this.#built.size > this.#definitions.count("user") + staleCountMax) this.#built.clear();

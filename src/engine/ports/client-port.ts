@@ -144,8 +144,10 @@ export interface ClientPort {
 
 /** What is known of the other end of an encrypted connection. */
 export interface Encryption {
-  /** The peer has presented a certificate from a trusted CA. */
+  /** The peer has presented a certificate from a trusted CA. With `tokenId`, it has proven that token. */
   readonly isCertified: boolean;
+  /** The id of the cluster token whose keys the connection uses. */
+  readonly tokenId?: string;
   /** The user names in the client's certificate. The first one that exists is logged in without a password. */
   readonly userNames: readonly string[];
 }
@@ -184,8 +186,10 @@ export interface Login {
 export interface ClientAccessPort {
   /** Or need not log in. */
   readonly isLoggedIn: boolean;
-  /** It has logged in with cluster-user and cluster-password. */
+  /** It has logged in with cluster-user and cluster-password, or has proven the token. */
   readonly isNode: boolean;
+  /** Logs that it has tried to act as a node or a gateway without the token. */
+  noteMissingToken(): void;
   /** On failure it returns false, changes nothing, and records the attempt for ACL LOG. */
   logIn(login: Login): boolean;
 }

@@ -6,9 +6,10 @@ import type { Timer } from "../../base/clock.ts";
 import { gatewaysLevel } from "../../base/version.ts";
 import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
 import { gatewayCommand } from "../../commands/raft/gateway.ts";
+import { type LinkSecurity, onLinkRulesChanged } from "../../config/link-security.ts";
 import { gatewayIdMin } from "../../keyspace/subscriber-counts.ts";
 import type { ClusterMember } from "../../node/cluster-member.ts";
-import { onLinksEncrypted, transportOptionsOf } from "../../node/configured.ts";
+import { transportOptionsOf } from "../../node/configured.ts";
 import type { Connection, ConnectionHandlers, Network } from "../../peer/connection.ts";
 import { type Hello, peerVersionOf, refusals } from "../../peer/hello.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -49,7 +50,7 @@ interface Admission {
   readonly user: string;
   /** `User.creation` of that user. */
   readonly creation: string;
-  readonly isEncrypted: boolean;
+  readonly connection: LinkSecurity;
   readonly close: (reason: string) => void;
 }
 
@@ -84,8 +85,11 @@ export class GatewayService {
     this.#views = new MemberViews(options.config);
     this.#tickets = new Tickets(options.config, options.clock);
     options.config.onChange("requirepass", () => this.usersChanged());
-    onLinksEncrypted(options.config, () =>
-      this.#closeWhere("links have to be encrypted now", ({ isEncrypted }) => !isEncrypted),
+    onLinkRulesChanged(options.config, (problemOf) =>
+      this.#closeWhere(
+        "the rules for links have changed",
+        ({ connection }) => problemOf(connection) !== null,
+      ),
     );
   }
 
@@ -132,7 +136,7 @@ export class GatewayService {
     const options = transportOptionsOf(this.#options.config, null);
     const { user = "" } = hello;
     const creation = this.#options.server.access.user(user)!.creation;
-    const admitted = { user, creation, isEncrypted: connection.isEncrypted === true };
+    const admitted = { user, creation, connection };
     const wanted = hello.to === member.id ? undefined : member.memberOf(hello.to);
     if (wanted !== undefined) {
       if (hello.from !== 0) return null;
@@ -228,12 +232,14 @@ export class GatewayService {
   get fields(): readonly Field[] {
     const nowMs = this.#options.clock.monotonicMs();
     const sessions = new Map(Array.from(this.#sessions, (session) => [session.from, session]));
-    const lines = Array.from(sessions.values(), ({ address, hello, id, openedMs, status }, at): Field => {
+    const lines = Array.from(sessions.values(), (session, at): Field => {
+      const { address, hello, id, openedMs, status } = session;
+      const tokenId = this.#admissions.get(session)?.connection.tokenId;
       const user = (hello.user ?? "").replace(/[^\w.@-]/g, "?");
       const seconds = Math.floor((nowMs - openedMs) / 1000);
       return [
         `gateway${at}`,
-        `id=${id},addr=${address},version=${status.version},user=${user},clients=${status.clientCount},via=${hello.from},connected_seconds=${seconds}`,
+        `id=${id},addr=${address},version=${status.version},user=${user},clients=${status.clientCount},via=${hello.from},connected_seconds=${seconds}${tokenId === undefined ? "" : `,token=${tokenId}`}`,
       ];
     });
     return [["connected_gateways", lines.length], ...lines];

@@ -1,6 +1,6 @@
 // Tickets, by which a gateway proves to every node that one of its clients has logged in. A gateway gets no password hashes, so a ticket
-// has a MAC for each credential that its clients have given: of the user's name, its creation and that credential, under the cluster's
-// password. A ticket is valid as long as a login with one of its credentials would succeed.
+// has a MAC for each credential that its clients have given: of the user's name, its creation and that credential, under each of the
+// node's secrets. So nodes take each other's tickets while a token is introduced or replaced. A ticket is valid as long as a login with one of its credentials would succeed.
 //
 // Builds below feature level 18 know only unbound tickets, which name no credential and are valid until their user is deleted. Those are
 // issued while any shard may have such a node.
@@ -9,6 +9,7 @@ import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Config } from "../../config/config.ts";
+import { clusterTokensIn, derived } from "../../config/tokens.ts";
 import { includesHash, isPasswordHash, passwordHash } from "../../engine/permissions/password.ts";
 import type { User } from "../../engine/permissions/user.ts";
 import type { ClusterMember } from "../../node/cluster-member.ts";
@@ -21,7 +22,9 @@ const noPassword: Credential = "nopass";
 const macLength = 32;
 /** A ticket has the newest of its user's credentials. */
 const credentialsMax = 4;
-export const ticketLengthMax = macLength * credentialsMax;
+/** Two tokens and the password. */
+const keysMax = 3;
+export const ticketLengthMax = macLength * credentialsMax * keysMax;
 /** Unbound tickets are still exchanged for so long after the level has risen: a gateway may have had no link at that moment. */
 const exchangeMs = 60_000;
 
@@ -42,15 +45,20 @@ export class Tickets {
   revision = 0;
   /** Whether tickets name their credentials. */
   areBound = true;
-  readonly #config: Config;
+  /** The cluster-password first. A node without any secret has the one key "". */
+  #keys: readonly string[];
   readonly #clock: Clock;
   /** On the monotonic clock. */
   #exchangesUntilMs = -Infinity;
 
   constructor(config: Config, clock: Clock) {
-    this.#config = config;
+    this.#keys = keysOf(config);
     this.#clock = clock;
-    config.onChange("cluster-password", () => void this.revision++);
+    for (const name of ["cluster-password", "cluster-token"] as const)
+      config.onChange(name, () => {
+        this.#keys = keysOf(config);
+        this.revision++;
+      });
   }
 
   /** Follows the feature levels. O(shards). */
@@ -63,10 +71,10 @@ export class Tickets {
   }
 
   issue(user: User, credentials: readonly Credential[]): string {
-    if (!this.areBound) return this.#unboundTicketOf(user);
+    if (!this.areBound) return unboundTicketOf(user, this.#keys[0]!);
     return credentials
       .slice(-credentialsMax)
-      .map((credential) => this.#macOf(user, credential))
+      .flatMap((credential) => this.#macsOf(user, credential))
       .join("");
   }
 
@@ -74,30 +82,40 @@ export class Tickets {
   credentialsIn(user: User, ticket: string): readonly Credential[] {
     const macs = ticket.match(macPattern) ?? [];
     if (macs.length === 0) return [];
-    return credentialsOf(user).filter((credential) => includesHash(macs, this.#macOf(user, credential)));
+    return credentialsOf(user).filter((credential) =>
+      this.#macsOf(user, credential).some((mac) => includesHash(macs, mac)),
+    );
   }
 
   /** Whether the ticket is the user's unbound one, and such tickets still count. */
   takesUnbound(user: User, ticket: string): boolean {
     if (this.areBound && this.#clock.monotonicMs() >= this.#exchangesUntilMs) return false;
     if (!isPasswordHash(ticket)) return false;
-    const hasSecret = this.#config.get("cluster-password") !== "" || user.passwords.size > 0;
+    const hasSecret = this.#keys[0] !== "" || user.passwords.size > 0;
     return hasSecret
-      ? includesHash([this.#unboundTicketOf(user)], ticket)
+      ? includesHash(
+          this.#keys.map((key) => unboundTicketOf(user, key)),
+          ticket,
+        )
       : user.isEnabled && user.needsNoPassword;
   }
 
-  /** Without a cluster-password, the credential is the only secret that all nodes have. */
-  #macOf({ creation, name }: User, credential: Credential): string {
-    return macOf(this.#config.get("cluster-password"), `${name} ${creation} ${credential}`).slice(
-      0,
-      macLength,
-    );
+  /** With the key "", the credential is the only secret that all nodes have. */
+  #macsOf({ creation, name }: User, credential: Credential): readonly string[] {
+    return this.#keys.map((key) => macOf(key, `${name} ${creation} ${credential}`).slice(0, macLength));
   }
+}
 
-  #unboundTicketOf({ creation, name, passwords }: User): string {
-    return macOf(this.#config.get("cluster-password") || [...passwords].join(), `${name} ${creation}`);
-  }
+function keysOf(config: Config): readonly string[] {
+  const ofTokens = clusterTokensIn(config.get("cluster-token")).map((token) =>
+    derived(token, "tickets", 32).toString("hex"),
+  );
+  const password = config.get("cluster-password");
+  return password === "" && ofTokens.length > 0 ? ofTokens : [password, ...ofTokens];
+}
+
+function unboundTicketOf({ creation, name, passwords }: User, key: string): string {
+  return macOf(key || [...passwords].join(), `${name} ${creation}`);
 }
 
 const macPattern = new RegExp(`[0-9a-f]{${macLength}}`, "g");

@@ -305,7 +305,7 @@ export class SiblingShards {
 /** The reason and the advice for a failure that an operator has to fix. Null otherwise: other failures are normal while the nodes start. */
 function lastingFailureIn(answer: RemoteAnswer): string | null {
   if (answer.kind !== "reply")
-    return answer.reason.startsWith("no TLS")
+    return answer.reason.startsWith("no TLS") && !answer.reason.includes("cluster-token")
       ? `${answer.reason}. Its certificate must be valid for that host; --addr sets the host.`
       : null;
   const error = answer.value.kind === "error" ? answer.value.text : "";

@@ -218,6 +218,8 @@ const addressInUseForm = /^ERR node (\d+) has this address/;
 
 /** The reply says to remove the member, which is wrong if the new node announces that member's address by mistake. */
 function withAddressAdvice(error: string): string {
+  if (/^(WRONGPASS|DENIED) /.test(error))
+    return `${error.replace(/\.$/, "")}. If that cluster has a cluster-token, this node needs it too`;
   const id = addressInUseForm.exec(error)?.[1];
   if (id === undefined) return error;
   return `this node announces the address of node ${id}, which is running: restart this node with its own address in --addr host:port. To replace node ${id} instead, stop it first`;

@@ -4,13 +4,14 @@ import type { Address } from "../../config/option.ts";
 import type { CallsPort, DelegatedQuery, SentElsewhere } from "../../engine/ports/calls-port.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
+import type { ClusterNodeOptions } from "../node-options.ts";
 import { askLeader, type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
 import { askAs, type CommandTaker, writeAs } from "../../engine/requests/own-call.ts";
 import { type RemotePipeline, sendElsewhere } from "../requests/remote-call.ts";
 import type { Done } from "../../engine/requests/request.ts";
 import type { MemberSource } from "./member-source.ts";
 
-interface NodeCallsOptions extends CallingNode {
+interface NodeCallsOptions extends CallingNode, Pick<ClusterNodeOptions, "outsideNetwork"> {
   readonly commands: CommandTable;
 }
 
@@ -47,7 +48,8 @@ export class NodeCalls implements CallsPort {
   }
 
   sendElsewhere(pipeline: RemotePipeline, done: (result: SentElsewhere) => void): void {
-    sendElsewhere(this.#options, pipeline, done);
+    const { clock, network, outsideNetwork = network } = this.#options;
+    sendElsewhere({ clock, network: outsideNetwork }, pipeline, done);
   }
 
   askOther(address: Address, args: readonly string[], done: (answer: ReplyValue | null) => void): void {

@@ -12,7 +12,7 @@ export interface RespClientOptions {
   readonly clock: Clock;
   readonly host: string;
   readonly port: number;
-  /** Sent first, as AUTH. If the server refuses them, its error is the answer to all commands. */
+  /** Sent first, as AUTH, unless the connection has proven the cluster's token. If the server refuses them, its error is the answer to all commands. */
   readonly credentials: Credentials | null;
   /** Sent next, with HELLO, which needs no permission. A refusal is handled as that of AUTH. */
   readonly clientName?: string;
@@ -110,6 +110,10 @@ export class RespClient {
       resolved: () => undefined,
       connected: (connection) => {
         this.#connection = connection;
+        if (connection.isLoggedIn === true && this.#options.credentials !== null) {
+          this.#unencoded.shift();
+          this.#pending.shift();
+        }
         this.#progressed("connect");
         this.#flush();
       },

@@ -10,7 +10,7 @@
 
 import { closeSync } from "node:fs";
 import { platform } from "../../platform/platform.ts";
-import type { ContextOptions } from "../../tls/secure-context.ts";
+import type { ExitStep } from "../../tls/dial.ts";
 import type { Connection } from "../connection.ts";
 import type { Credentials, Hello } from "../hello.ts";
 import { HeartbeatBoard } from "./heartbeat-board.ts";
@@ -35,13 +35,13 @@ export type LinkOrder =
   | { readonly kind: "open"; readonly number: number; readonly link: WantedLink }
   | { readonly kind: "end"; readonly number: number }
   /** How connections are encrypted from now on. */
-  | { readonly kind: "encrypt"; readonly encryption: ContextOptions };
+  | { readonly kind: "encrypt"; readonly encryption: readonly ExitStep[] };
 
 export interface HeartbeatThreadMeans {
   /** Starts the thread with the shared memory of its board. */
   readonly start: (memory: SharedArrayBuffer) => { postMessage(order: LinkOrder): void };
   /** How links to other nodes are encrypted now; null when they are not. */
-  readonly encryption?: () => ContextOptions | null;
+  readonly encryption?: () => readonly ExitStep[] | null;
 }
 
 /** The main thread's handle to the heartbeat thread. */
@@ -52,7 +52,7 @@ export class HeartbeatThread {
   #thread: { postMessage(order: LinkOrder): void } | null = null;
   #lastLinkNumber = 0;
   /** The encryption settings that were last sent to the thread. */
-  #encryption: ContextOptions | null = null;
+  #encryption: readonly ExitStep[] | null = null;
   #isResting = false;
 
   constructor(means: HeartbeatThreadMeans) {

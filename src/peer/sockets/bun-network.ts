@@ -22,12 +22,16 @@ const lookupTimeoutMs = 200;
 export class SocketConnection implements Connection {
   readonly remoteAddress: string;
   readonly isEncrypted: boolean;
+  readonly tokenId: string | undefined;
+  readonly isLoggedIn: boolean;
   /** Bun's types lack the descriptor. */
   readonly #socket: Socket<unknown> & { readonly fd?: number };
 
-  constructor(socket: Socket<unknown>, isEncrypted = false) {
+  constructor(socket: Socket<unknown>, exit: Exit | null = null) {
     this.#socket = socket;
-    this.isEncrypted = isEncrypted;
+    this.isEncrypted = exit !== null;
+    this.tokenId = exit?.token?.id;
+    this.isLoggedIn = exit?.token?.isShown === true;
     // Bun's types do not say so, but a connection that was reset has no address.
     const remoteAddress: string | undefined = socket.remoteAddress;
     this.remoteAddress = remoteAddress ?? unknownHost;
@@ -176,7 +180,7 @@ class BunDial implements Dial {
 
   #open(address: string, exit = this.#target.exit): void {
     const events: SocketHandler<unknown> = {
-      open: (socket) => (exit === null ? this.#opened(socket, false) : this.#encrypt(socket, address, exit)),
+      open: (socket) => (exit === null ? this.#opened(socket, null) : this.#encrypt(socket, address, exit)),
       // On an encrypted connection these are the raw packets, which the runtime reads itself.
       data: (_socket, chunk) => (exit === null ? this.#handlers.data(chunk) : undefined),
       drain: () => this.#handlers.drain(),
@@ -189,11 +193,11 @@ class BunDial implements Dial {
     );
   }
 
-  #opened(socket: Socket<unknown>, isEncrypted: boolean): void {
+  #opened(socket: Socket<unknown>, exit: Exit | null): void {
     this.#end();
     const { host } = this.#target;
     if (this.#address !== null && this.#address !== host) this.#names.reached(host, this.#address);
-    this.#handlers.connected(new SocketConnection(socket, isEncrypted));
+    this.#handlers.connected(new SocketConnection(socket, exit));
   }
 
   #encrypt(socket: Socket<unknown>, address: string, exit: Exit): void {
@@ -211,11 +215,12 @@ class BunDial implements Dial {
       outcome: {
         succeeded: (encrypted) => {
           this.#encrypting = null;
-          this.#opened(encrypted, true);
+          this.#opened(encrypted, exit);
         },
         failed: (reason) => {
           this.#encrypting = null;
           if (this.#isOver) return;
+          if (exit.otherwise !== undefined) return this.#open(address, exit.otherwise);
           if (exit.fellBack === undefined) return this.#attemptFailed(`no TLS: ${reason}`);
           exit.fellBack(host, reason);
           this.#open(address, null);

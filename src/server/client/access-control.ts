@@ -3,30 +3,35 @@
 //   requirepass                     a password of the user `default`, until ACL SETUSER or CONFIG SET replaces its passwords
 //   cluster-user, cluster-password  whoever knows both may do what nodes ask of each other, whatever the users are: a node that has
 //                                   none yet, or old ones, must be reached to get the new ones. Nodes have these options in common.
+//   cluster-token                   whoever proves it may do everything, whatever the users are
 //
 // and the log of what was refused here.
 
 import type { GivenArguments } from "../../base/argument-views.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
+import { tokenIdsOf } from "../../config/link-security.ts";
 import { type DeniedAttempt, DenialLog } from "../../engine/permissions/denial-log.ts";
 import { passwordHash } from "../../engine/permissions/password.ts";
 import { type Denial, denialFor } from "../../engine/permissions/permission.ts";
-import { defaultUserName, User } from "../../engine/permissions/user.ts";
+import { defaultUserName, tokenUserName, User } from "../../engine/permissions/user.ts";
 import { usersOf } from "../../engine/permissions/users.ts";
 import type { ClientPort, Login } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { AccessPort } from "../../engine/ports/server-port.ts";
 import type { CommandTable, FoundCommand } from "../../engine/table.ts";
+import { requiresToken } from "../../config/link-security.ts";
 import type { Config } from "../../config/config.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
+import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import type { Statistics } from "../metrics/statistics.ts";
 import type { UsersSource } from "./login-confirmation.ts";
 
 export interface AccessOptions {
   readonly config: Config;
   readonly commands: CommandTable;
-  readonly cluster: UsersSource & Pick<ClusterPort, "clusterId">;
+  readonly cluster: UsersSource & Pick<ClusterPort, "clusterId" | "keyspace">;
   readonly wallMs: () => number;
   readonly logger: Logger;
   readonly statistics: Statistics;
@@ -44,6 +49,12 @@ export interface ClientIdentity {
   /** With cluster-user and cluster-password: it may do what nodes ask of each other. */
   readonly isNode: boolean;
 }
+
+/** A connection that has proven the token. */
+export const tokenHolder: ClientIdentity = { user: tokenUserName, isUser: false, isNode: true };
+
+/** A node that keeps trying is logged so often. */
+const missingTokenLogMs = 10_000;
 
 interface NotedDenial extends Pick<DeniedAttempt, "kind" | "object" | "user"> {
   /** By the state of the client when left out. */
@@ -68,6 +79,7 @@ export class AccessControl implements AccessPort {
   /** Whether other nodes could log in when that was looked at last. */
   #letNodesIn: boolean;
   #wasPasswordIgnored = false;
+  #missingTokenLoggedMs = -Infinity;
 
   constructor(options: AccessOptions) {
     const { config } = options;
@@ -77,6 +89,10 @@ export class AccessControl implements AccessPort {
     this.#default = this.#findDefault();
     this.#letNodesIn = this.#letsNodesIn;
     config.onChange("cluster-password", () => this.#lookAfterNodes());
+    config.onChange("cluster-token", () => {
+      this.#lookAfterNodes();
+      options.changed();
+    });
     config.onChange("requirepass", (password) => {
       this.#nodePassword = hashOf(password);
       // A password from the node's file counts as it would after a restart.
@@ -141,7 +157,12 @@ export class AccessControl implements AccessPort {
   /** Whether other nodes can log in, if their cluster-user and cluster-password are those of this one. */
   get #letsNodesIn(): boolean {
     const { config } = this.#options;
-    if (config.get("cluster-password") !== "" || config.get("role") === "gateway") return true;
+    if (
+      config.get("cluster-password") !== "" ||
+      config.get("cluster-token") !== "" ||
+      config.get("role") === "gateway"
+    )
+      return true;
     const call = ["raft.peer"];
     const found = this.#options.commands.lookup([...call, "", "", "", "", ""]);
     return (
@@ -167,6 +188,28 @@ export class AccessControl implements AccessPort {
     return name === defaultUserName
       ? this.#default
       : usersOf(this.#definitions, this.#options.commands).get(name);
+  }
+
+  /** An older build does not know the token's user. Its commands then have no user, as those of a node. O(shards). */
+  get tokenUser(): string {
+    const { keyspace } = this.#options.cluster;
+    return keyspace !== null && rulesAt(levelOfAllShards(keyspace)).hasTokenUser ? tokenUserName : "";
+  }
+
+  get requiresToken(): boolean {
+    return requiresToken(this.#options.config);
+  }
+
+  /** False for the id of a token that this node does not have, or no longer. */
+  takesToken(id: string | undefined): boolean {
+    return id === undefined || tokenIdsOf(this.#options.config).includes(id);
+  }
+
+  noteMissingToken(address: string): void {
+    const { logger, wallMs } = this.#options;
+    if (Math.abs(wallMs() - this.#missingTokenLoggedMs) < missingTokenLogMs) return;
+    this.#missingTokenLoggedMs = wallMs();
+    logger.warning(`Refused a node or a gateway at ${address}: it has no token`);
   }
 
   isDefined(name: string): boolean {
@@ -199,11 +242,13 @@ export class AccessControl implements AccessPort {
 
   /** Why the client may not run this command, or null. */
   denialFor(
-    { user, isUser, isNode }: ClientIdentity,
+    identity: ClientIdentity,
     found: FoundCommand,
     args: GivenArguments,
     dbIndex: number,
   ): Denial | null {
+    const { user, isUser, isNode } = identity;
+    if (identity === tokenHolder) return null;
     if (isNode && this.#isForNodes(user, found)) return null;
     // One that is not there may do nothing.
     return denialFor((isUser ? this.user(user) : undefined) ?? new User(user), found, args, dbIndex);

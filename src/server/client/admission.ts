@@ -1,9 +1,11 @@
 // Which connections are let in: maxclients, and protected mode, which keeps strangers out of a server that nobody has
 // set up yet. Another node or a gateway comes as a client does and only then says what it is; clients that fill the server must not
 // keep it out, or a cluster whose links broke would stay without a leader. So above maxclients there is a little room
-// for guests: connections that have a moment to become a link, and are told what the refusal is otherwise.
+// for guests: connections that have a moment to become a link, and are told what the refusal is otherwise. With a token,
+// other refused connections are guests too: one may still prove the token, or be a gateway's.
 
 import type { Logger } from "../../base/logger.ts";
+import type { Encryption } from "../../engine/ports/client-port.ts";
 import { errors } from "../../resp/errors.ts";
 
 export interface AdmissionState {
@@ -28,9 +30,10 @@ export function guestsFor(clientsPossible: number): number {
   return Math.min(32, Math.ceil(clientsPossible / 4));
 }
 
-/** Whether a guest may send this: the commands with which a link begins. */
-export function isForGuests(command: string): boolean {
-  return /^(?:auth|raft\.peer|raft\.gateway)$/i.test(command);
+/** Whether a guest with this refusal may send the command: one with which a link begins. */
+export function isForGuests(command: string, refusal: string, encryption: Encryption | null): boolean {
+  const mayLink = refusal === errors.maxClients || encryption?.tokenId !== undefined;
+  return mayLink && /^(?:auth|raft\.peer|raft\.gateway)$/i.test(command);
 }
 
 /** Whether this would-be command begins a line of an HTTP request that a browser sends to wherever a page tells it to. */

@@ -9,7 +9,7 @@ import type { ReportedDenial } from "../../engine/call-report.ts";
 import type { ClientAccessPort, Login } from "../../engine/ports/client-port.ts";
 import type { FoundCommand } from "../../engine/table.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { AccessControl, ClientIdentity } from "./access-control.ts";
+import { type AccessControl, type ClientIdentity, tokenHolder } from "./access-control.ts";
 import type { Client } from "./client.ts";
 import { LoginConfirmation } from "./login-confirmation.ts";
 
@@ -42,7 +42,7 @@ export class ClientAccess implements ClientAccessPort {
   }
 
   get user(): string {
-    return this.#identity.user;
+    return this.#identity === tokenHolder ? this.#access.tokenUser : this.#identity.user;
   }
 
   get isNode(): boolean {
@@ -52,6 +52,10 @@ export class ClientAccess implements ClientAccessPort {
   /** It has logged in with cluster-user and cluster-password, and not as an ACL user. */
   get isOnlyNode(): boolean {
     return this.#identity.isNode && !this.#identity.isUser;
+  }
+
+  noteMissingToken(): void {
+    this.#access.noteMissingToken(this.#client.address);
   }
 
   /** Its user has been deleted, or its login was found to be invalid. */
@@ -87,7 +91,9 @@ export class ClientAccess implements ClientAccessPort {
 
   /** Returns to the state of a new connection. */
   reset(): void {
-    const user = this.#access.userAmong(this.#client.encryption?.userNames ?? []);
+    const { encryption } = this.#client;
+    if (encryption?.tokenId !== undefined && encryption.isCertified) return this.#become(tokenHolder, true);
+    const user = this.#access.userAmong(encryption?.userNames ?? []);
     const identity = user === undefined ? newcomer : { user, isUser: true, isNode: false };
     this.#become(identity, user !== undefined || !this.#access.passwordRequired);
   }
@@ -109,12 +115,19 @@ export class ClientAccess implements ClientAccessPort {
   /** The error reply if the command is not allowed, else null. With `isTold`, the denial is recorded for ACL LOG. */
   refusalOf(found: FoundCommand, args: GivenArguments, isTold: boolean): string | null {
     if (this.isUnrestricted && !found.isForNodes) return null;
-    if (!this.isLoggedIn) return found.command.flags.includes("no_auth") ? null : errors.noAuth;
+    if (!this.isLoggedIn) return found.command.flags.includes("no_auth") ? null : this.#loginRefusal(found);
     if (found.isForNodes) return errorFor.unknownCommand(stringsOf(args));
     const { dbIndex, transaction } = this.#client;
     const denial = this.#access.denialFor(this.#identity, found, args, transaction.nextDatabase(dbIndex));
     if (denial !== null && isTold) this.#note(denial, found, stringsOf(args));
     return denial?.text ?? (this.#mustWait(found) ? errors.noAuth : null);
+  }
+
+  #loginRefusal({ command }: FoundCommand): string {
+    const isOfNodes = command.group === "raft" && command.isAllowedForNodes === true;
+    if (!isOfNodes || !this.#access.requiresToken) return errors.noAuth;
+    this.noteMissingToken();
+    return errors.noAuthOrToken;
   }
 
   /** The leader does not know when the connection logged in, so nothing goes there before the login is confirmed. */
@@ -146,7 +159,7 @@ export class ClientAccess implements ClientAccessPort {
 
   /** Whether a subscription may stay. As in Redis, only the rules about channels count, in any selector. */
   allowsChannel(name: string, isPattern: boolean): boolean {
-    const selectors = this.#access.user(this.user)?.selectors ?? [];
+    const selectors = this.#access.user(this.#identity.user)?.selectors ?? [];
     return selectors.some((selector) => selector.allowsChannel(name, isPattern));
   }
 
@@ -164,6 +177,8 @@ export class ClientAccess implements ClientAccessPort {
 
   /** Applies a change of the users. False when the connection must be closed. */
   follow(): boolean {
+    const { encryption } = this.#client;
+    if (encryption?.isCertified === true && !this.#access.takesToken(encryption.tokenId)) return false;
     const { user, isUser } = this.#identity;
     const isGone = this.#hasLoggedIn && isUser && !this.#isLoginValid;
     // It has given no password yet, and its AUTH may be on the way.
@@ -190,6 +205,7 @@ export class ClientAccess implements ClientAccessPort {
   #update(): void {
     const { user, isUser } = this.#identity;
     const isSettled = this.isLoggedIn && isUser && this.#confirmation.isConfirmed;
-    this.isUnrestricted = isSettled && this.#access.user(user)?.isUnrestricted === true;
+    this.isUnrestricted =
+      this.#identity === tokenHolder || (isSettled && this.#access.user(user)?.isUnrestricted === true);
   }
 }

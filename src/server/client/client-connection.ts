@@ -15,6 +15,7 @@ import { argumentsOf, type GivenArguments, releaseArguments } from "../../base/a
 import { asString } from "../../base/byte-range.ts";
 import type { Timer } from "../../base/clock.ts";
 import { platform } from "../../platform/platform.ts";
+import { errors } from "../../resp/errors.ts";
 import { RequestParser } from "../../resp/request-parser.ts";
 import { isForGuests } from "./admission.ts";
 import type { ClientHost } from "./client-host.ts";
@@ -231,10 +232,8 @@ export class ClientConnection {
       if (this.#out.isFull || !this.pace.allowsMore(pendingCount(this.client))) return false;
       const args = this.#waiting.length === 0 ? this.#parse() : this.#waiting.shift()!;
       if (args === null) return this.#parser.error === null && this.#out.mode !== "skip";
-      if (this.#refusal !== null && !isForGuests(asString(argumentsOf(args)[0]!))) {
-        this.turnAway();
+      if (this.#refusal !== null && !this.#admitsGuest(asString(argumentsOf(args)[0]!), this.#refusal))
         return false;
-      }
       if (!this.#host.dispatcher.dispatch(this.client, args)) {
         this.#waiting.unshift(args);
         return false;
@@ -349,12 +348,19 @@ export class ClientConnection {
     if (this.#out.isFull) this.checkOutputLimit();
   }
 
-  /** The connection arrived beyond `maxclients`, so it may only become a link between nodes. */
+  /** The connection has been refused as a client, so it may only become a link between nodes. */
   get isGuest(): boolean {
     return this.#refusal !== null;
   }
 
-  /** Tells a connection beyond `maxclients` why it is refused, and closes it. A second call closes it at once. */
+  #admitsGuest(command: string, refusal: string): boolean {
+    if (isForGuests(command, refusal, this.client.encryption)) return true;
+    if (refusal === errors.protectedMode && /^raft\./i.test(command)) this.client.access.noteMissingToken();
+    this.turnAway();
+    return false;
+  }
+
+  /** Tells a guest why it is refused, and closes it. A second call closes it at once. */
   turnAway(): void {
     if (this.#refusal === null || this.#takeover !== null) return;
     if (this.#closing) return this.close();

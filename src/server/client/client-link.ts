@@ -13,7 +13,8 @@ export class LinkOfClient implements ClientLink {
   }
 
   get isEncrypted(): boolean {
-    return this.#client.encryption !== null;
+    // A token works on any port, so its connections are given the plain ones.
+    return this.#client.encryption !== null && this.#client.encryption.tokenId === undefined;
   }
 
   get ipVersion(): 4 | 6 | undefined {

@@ -36,7 +36,8 @@ export function describeClient(client: Client, nowMs: number): string {
     ["tot-mem", totalBytesOf(client)],
     ["events", `${client.connection.isReading ? "r" : ""}${outputBytes > 0 ? "w" : ""}`],
     ["cmd", client.lastCommand === "" ? "NULL" : client.lastCommand],
-    ["user", client.user],
+    // The user of the token has a space in its name.
+    ["user", client.user.replace(" ", "-")],
     ["redir", tracking?.redirectId ?? -1],
     ["resp", client.protocol],
     ["lib-name", client.libraryName],

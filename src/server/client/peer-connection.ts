@@ -56,6 +56,10 @@ export class PeerConnection implements Connection {
     return this.#socket.encryption !== undefined;
   }
 
+  get tokenId(): string | undefined {
+    return this.#socket.encryption?.tokenId;
+  }
+
   /** An encrypted connection has no descriptor that other code may write to. */
   get fd(): number | undefined {
     return this.isEncrypted ? undefined : this.#socket.fd;

@@ -41,6 +41,8 @@ export interface ServerFigures extends StreamFigures {
   /** A new connection has to log in. */
   readonly isPasswordRequired: boolean;
   readonly isNodePasswordIgnored: boolean;
+  readonly tokenIds: readonly string[];
+  readonly isTokenRequired: boolean;
   /** `follower-mode standalone`. */
   readonly isStandalone: boolean;
   readonly recentPlainRedirects: number;
@@ -185,6 +187,12 @@ function server(figures: ServerFigures): readonly Field[] {
     ["io_threads_active", 0],
     ["password_required", figures.isPasswordRequired ? "yes" : "no"],
     ["requirepass_ignored", figures.isNodePasswordIgnored ? "yes" : "no"],
+    ...(figures.tokenIds.length === 0
+      ? []
+      : ([
+          ["cluster_token_ids", figures.tokenIds.join()],
+          ["cluster_token_required", figures.isTokenRequired ? "yes" : "no"],
+        ] as const)),
     ...listeners.map((listener, at) => [`listener${at}`, listener] as const),
     ...(expiry === null ? [] : [["tls_server_cert_expires_in_seconds", expiry] as const]),
     ...(reloadError === "" ? [] : [["tls_reload_error", reloadError] as const]),

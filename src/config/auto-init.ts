@@ -14,12 +14,13 @@ export function isInitImplied(config: Config): boolean {
   return config.get("init") && config.origin("init") === config.origin("auto-init");
 }
 
-/** Nodes on different machines cannot connect without `cluster-password` or `protected-mode no`, so a node that waits for RAFT.CLUSTER JOIN has one. */
+/** Nodes on different machines cannot connect without a token, `cluster-password` or `protected-mode no`, so a node that waits for RAFT.CLUSTER JOIN has one. */
 function expectsOtherNodes(config: Config): boolean {
   return (
     config.get("join").length > 0 ||
     config.get("bootstrap-expect") > 0 ||
     config.get("voter-count") > 1 ||
+    config.get("cluster-token") !== "" ||
     config.get("cluster-password") !== "" ||
     !config.get("protected-mode") ||
     config.get("tls-cluster") !== "no" ||

@@ -90,7 +90,7 @@ export const vlotOptions = [
       type: "boolean",
       default: "no",
       when: "start",
-      help: "Implies init for a node that is configured to run alone. It has no effect with any of join, bootstrap-expect, voter-count above 1, cluster-password, protected-mode no, tls-cluster, role witness and voting no, or if init is given.",
+      help: "Implies init for a node that is configured to run alone. It has no effect with any of join, bootstrap-expect, voter-count above 1, cluster-token, cluster-password, protected-mode no, tls-cluster, role witness and voting no, or if init is given.",
     },
     {
       name: "join",

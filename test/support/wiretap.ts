@@ -11,6 +11,13 @@ export class Wiretap {
   /** Connections that are open: whether they are encrypted, or began with a hello that anybody could read. */
   readonly #links = new Map<Socket, "encrypted" | "plain">();
 
+  readonly #chunks: Buffer[] = [];
+
+  /** All bytes that have passed in either direction. */
+  get captured(): string {
+    return Buffer.concat(this.#chunks).toString("latin1");
+  }
+
   constructor(place: Place) {
     this.#place = place;
   }
@@ -33,6 +40,7 @@ export class Wiretap {
         if (first[0] === handshake) this.#links.set(from, "encrypted");
         else if (first.includes("RAFT.PEER")) this.#links.set(from, "plain");
       });
+      for (const socket of [from, to]) socket.on("data", (chunk: Buffer) => this.#chunks.push(chunk));
       from.pipe(to);
       to.pipe(from);
       for (const socket of [from, to]) socket.on("error", end).on("close", end);

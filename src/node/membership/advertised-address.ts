@@ -52,7 +52,10 @@ class BoundHosts {
     this.#bound = bound.map((word) => (word.startsWith("-") ? word.slice(1) : word));
     this.#families = new Set(this.#bound.flatMap((host) => wildcards.get(host) ?? []));
     this.#own = own;
-    const isGuarded = config.get("requirepass") !== "" || config.firstUsers.guardsDefault;
+    const isGuarded =
+      config.get("requirepass") !== "" ||
+      config.firstUsers.guardsDefault ||
+      config.get("cluster-token") !== "";
     this.#isProtected = config.get("protected-mode") && !isGuarded;
   }
 

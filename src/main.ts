@@ -56,17 +56,18 @@ interface Subcommand {
   readonly run: (args: readonly string[], env: Environment) => Promise<number>;
 }
 
+/** Those that most operators need come first. */
 const subcommands: Readonly<Record<string, Subcommand>> = {
   demo: { usage: "demo [--nodes 3] [--shards 1]", summary: "run a local cluster to try vlot", run: demo },
+  token: {
+    usage: "token [--gateway NODE | --ca]",
+    summary: "make the secret that encrypts a cluster's links",
+    run: token,
+  },
   status: {
     usage: "status [NODE] [--json]",
     summary: "show all nodes: role, term, index, lag",
     run: status,
-  },
-  top: {
-    usage: "top [NODE]",
-    summary: "show live status and load of all nodes",
-    run: top,
   },
   doctor: {
     usage: "doctor [NODE]",
@@ -78,20 +79,10 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     summary: "wait until a leader is ready, or all shards (--slots)",
     run: wait,
   },
-  shard: {
-    usage: "shard add|remove NODE ADDRESS...",
-    summary: "add or remove a shard while clients keep running",
-    run: shard,
-  },
-  feed: {
-    usage: "feed NODE NAME",
-    summary: "print a change feed of all shards as JSON lines",
-    run: feed,
-  },
-  check: {
-    usage: "check DIRECTORY|BACKUP [--json]",
-    summary: "verify the files of a stopped node, or a backup",
-    run: check,
+  top: {
+    usage: "top [NODE]",
+    summary: "show live status and load of all nodes",
+    run: top,
   },
   backup: {
     usage: "backup NODE FILE|URL|- [--rdb]",
@@ -103,25 +94,35 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     summary: "restore a cluster or some keys from a backup or an archive",
     run: restore,
   },
-  archive: {
-    usage: "archive list|verify|prune URL",
-    summary: "inspect, verify or prune a continuous archive",
-    run: archive,
+  import: {
+    usage: "import FILE|redis://... --dir D",
+    summary: "bootstrap a cluster from Redis data; or --follow it live",
+    run: importData,
+  },
+  shard: {
+    usage: "shard add|remove NODE ADDRESS...",
+    summary: "add or remove a shard while clients keep running",
+    run: shard,
   },
   log: {
     usage: "log URL|DIR [--since TIME] [--key K]",
     summary: "list the logged commands, to find an accident",
     run: log,
   },
-  import: {
-    usage: "import FILE|redis://... --dir D",
-    summary: "bootstrap a cluster from Redis data; or --follow it live",
-    run: importData,
+  archive: {
+    usage: "archive list|verify|prune URL",
+    summary: "inspect, verify or prune a continuous archive",
+    run: archive,
   },
-  token: {
-    usage: "token [--gateway NODE | --ca]",
-    summary: "make the secret that encrypts a cluster's links",
-    run: token,
+  feed: {
+    usage: "feed NODE NAME",
+    summary: "print a change feed of all shards as JSON lines",
+    run: feed,
+  },
+  check: {
+    usage: "check DIRECTORY|BACKUP [--json]",
+    summary: "verify the files of a stopped node, or a backup",
+    run: check,
   },
   certs: {
     usage: "certs --dir D host...",

@@ -40,7 +40,8 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *        followers that catch up by a difference, cuckoo filters, count-min sketches, Top-K sketches, t-digests, time series
  *   17   members that compare their identities, histories and clocks, the entry that sets the time back, followers that report their disk space,
  *        gateways, witnesses, spares
- *   18   flow control for each client on forwarding links, users that are restricted to databases
+ *   18   flow control for each client on forwarding links, tickets that name their passwords, scripts in pipelines over several shards,
+ *        users that are restricted to databases, the list of members that timed out, the user of the cluster's token
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.

@@ -12,6 +12,7 @@ import {
 import { passwordHash } from "../engine/permissions/password.ts";
 import { defaultUserName } from "../engine/permissions/user.ts";
 import { optionsIn } from "../health/reply-values.ts";
+import { fillRandom } from "../platform/system-random.ts";
 import { tokenAuthorityOf, type TokenKey } from "../tls/token-authority.ts";
 import { ClusterError, RefusalError, RoutedClient } from "./backup/routed-client.ts";
 import {
@@ -50,7 +51,7 @@ export function token(args: readonly string[], env: Environment): Promise<number
   if (!flags.has("gateway") && (words.length > 0 || flags.has("name")))
     throw usageError("a node and --name are only for vlot token --gateway");
   if (!flags.has("gateway") && !flags.has("ca")) {
-    console.log(clusterTokenText(randomBytes(clusterSecretBytes)));
+    console.log(clusterTokenText(newSecret(clusterSecretBytes)));
     return Promise.resolve(0);
   }
   const authorities = tokensOf(flags, env, true).map(tokenAuthorityOf);
@@ -60,7 +61,7 @@ export function token(args: readonly string[], env: Environment): Promise<number
     for (const { issued } of authorities) console.log(issued.certificate.trimEnd());
     return Promise.resolve(0);
   }
-  const user = flags.get("name") ?? `gateway-${randomBytes(4).toString("hex")}`;
+  const user = flags.get("name") ?? `gateway-${newSecret(4).toString("hex")}`;
   if (!nameForm.test(user) || user === defaultUserName)
     throw usageError(
       "--name takes up to 64 letters, digits and the characters _ . @ -, but not default",
@@ -71,7 +72,7 @@ export function token(args: readonly string[], env: Environment): Promise<number
 }
 
 async function addGateway(target: NodeTarget, { id, publicKey }: TokenKey, user: string): Promise<number> {
-  const password = randomBytes(gatewayPasswordBytes).toString("hex");
+  const password = newSecret(gatewayPasswordBytes).toString("hex");
   const client = await RoutedClient.connect(target);
   const known = (await client.ask(user, ["CONFIG", "GET", "cluster-token"])).reply;
   const ids = optionsIn(known).get("cluster-token")?.split(",");
@@ -86,6 +87,8 @@ async function addGateway(target: NodeTarget, { id, publicKey }: TokenKey, user:
   return 0;
 }
 
-function randomBytes(count: number): Buffer {
-  return Buffer.from(crypto.getRandomValues(new Uint8Array(count)));
+function newSecret(byteCount: number): Buffer {
+  const bytes = Buffer.alloc(byteCount);
+  fillRandom(bytes);
+  return bytes;
 }

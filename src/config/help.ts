@@ -15,15 +15,23 @@ export interface HelpFrame {
   readonly subcommands: readonly (readonly [usage: string, summary: string])[];
 }
 
+/** The short help only names the subcommands after so many. */
+const describedCount = 13;
+
 /** `--help` on a terminal: at most 23 lines of 80 columns, so that it fits one screen with the prompt. */
 export function shortHelpText({ version, subcommands }: HelpFrame): string {
-  const rows = subcommands.map(([usage, summary]) => [usage.split(" ")[0] ?? "", summary] as const);
+  const all = subcommands.map(([usage, summary]) => [usage.split(" ")[0] ?? "", summary] as const);
+  const rows = all.slice(0, describedCount);
   const nameWidth = Math.max(...rows.map(([name]) => name.length), 0);
   const lines = [
     titleOf(version),
     "Usage: vlot [redis.conf] [--option value ...], or vlot <subcommand> ...",
     "",
     ...rows.map(([name, summary]) => `  ${name.padEnd(nameWidth)}  ${summary}`),
+    `  and ${all
+      .slice(describedCount)
+      .map(([name]) => name)
+      .join(", ")}`,
     "",
     "To run one node for an application:",
     "  vlot --dir data --init --standalone yes",

@@ -38,10 +38,11 @@ export function linkProblem(config: Config, { isEncrypted, tokenId }: LinkSecuri
   return isEncrypted !== true && linkEncryptionOf(config) === "yes" ? "links have to be encrypted now" : null;
 }
 
-export type LinkJudge = (link: LinkSecurity) => string | null;
-
 /** Calls `callback` whenever an open link may have got a problem. */
-export function onLinkRulesChanged(config: Config, callback: (problemOf: LinkJudge) => void): void {
+export function onLinkRulesChanged(
+  config: Config,
+  callback: (problemOf: (link: LinkSecurity) => string | null) => void,
+): void {
   const names = [
     "tls-cluster",
     "tls-replication",

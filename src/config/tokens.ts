@@ -33,10 +33,12 @@ const makers = { cluster: "vlot token", gateway: "vlot token --gateway" } as con
 
 type Kind = keyof typeof prefixes;
 
+/** The value of `cluster-token` for random bytes. */
 export function clusterTokenText(secret: Uint8Array): string {
   return textOf("cluster", secret);
 }
 
+/** The value of `gateway-token`. */
 export function gatewayTokenText({ id, password, publicKey, user }: GatewayToken): string {
   const parts = [
     Buffer.from(id, "hex"),
@@ -51,8 +53,7 @@ export function gatewayTokenText({ id, password, publicKey, user }: GatewayToken
 export function clusterTokenProblem(text: string): string | null {
   const words = wordsOf(text);
   if (words.length > tokensMax) return `give at most ${tokensMax} tokens, separated by a comma`;
-  const isWhole = (word: string): boolean => contentOf("cluster", word)?.length === clusterSecretBytes;
-  const wrong = words.find((word) => !isWhole(word));
+  const wrong = words.find((word) => contentOf("cluster", word)?.length !== clusterSecretBytes);
   return wrong === undefined ? null : problemOf("cluster", wrong);
 }
 

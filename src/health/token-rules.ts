@@ -5,6 +5,10 @@ import { gatewayViews } from "./gateway-view.ts";
 import type { NodeView } from "./node-view.ts";
 import { addressesOf } from "./phrases.ts";
 
+function step(text: string, advice: string, command = ""): readonly Finding[] {
+  return [{ severity: "hint", text, advice, command }];
+}
+
 /** About the nodes of all shards; at most one finding. */
 export function tokenFindings(nodes: readonly NodeView[]): readonly Finding[] {
   const known = nodes.filter(({ tokenIds }) => tokenIds !== null);
@@ -15,9 +19,6 @@ export function tokenFindings(nodes: readonly NodeView[]): readonly Finding[] {
   const unfinished = known.filter(({ requiresToken, tokenIds }) => !requiresToken || tokenIds!.length > 1);
   if (unfinished.length === 0) return [];
   const hasOld = unfinished.some(({ tokenIds }) => tokenIds!.length > 1);
-  const step = (text: string, advice: string, command = ""): readonly Finding[] => [
-    { severity: "hint", text, advice, command },
-  ];
   const lacking = known.filter(({ tokenIds }) => !tokenIds!.includes(id));
   if (lacking.length > 0)
     return step(

@@ -4,9 +4,10 @@
 
 import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import type { Unblocking } from "../commands/waiting/unblock.ts";
-import { type LinkJudge, onLinkRulesChanged } from "../config/link-security.ts";
+import { onLinkRulesChanged } from "../config/link-security.ts";
 import { isWitness } from "../config/witness-role.ts";
 import type { ExecutionEvents } from "../engine/execution-events.ts";
+import type { LinkJudge } from "../peer/connection.ts";
 import { awaitedNodes } from "./membership/copies.ts";
 import { VoterCount } from "./membership/voter-count.ts";
 import { roleProblem } from "./witness/role-check.ts";

@@ -23,6 +23,9 @@ export interface Connection {
   close(): void;
 }
 
+/** Why a link with such a connection may not stay open, or null. */
+export type LinkJudge = (link: Pick<Connection, "isEncrypted" | "tokenId">) => string | null;
+
 /** What a connection tells its user. A user must bear any of these after it called `close`, and ignore them. */
 export interface ConnectionHandlers {
   /** Bytes came in. `chunk` is valid during the call only. */

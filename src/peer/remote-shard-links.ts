@@ -8,9 +8,8 @@
 
 import { remoteShardLinksLevel } from "../base/version.ts";
 import type { Timer } from "../base/clock.ts";
-import type { LinkJudge } from "../config/link-security.ts";
 import type { NodeId } from "../raft/types.ts";
-import type { Connection, ConnectionHandlers } from "./connection.ts";
+import type { Connection, ConnectionHandlers, LinkJudge } from "./connection.ts";
 import { type Frame, frameType } from "./frame.ts";
 import { Handshake, type HandshakeOwner } from "./handshake.ts";
 import {

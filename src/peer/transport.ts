@@ -19,10 +19,9 @@
 
 import { assert } from "../base/assert.ts";
 import type { Timer } from "../base/clock.ts";
-import type { LinkJudge } from "../config/link-security.ts";
 import type { AppendEntries, LogIndex, Member, Message, NodeId } from "../raft/types.ts";
 import { busyHeartbeat, busyResponse, noStanding, type Standing } from "./heartbeats/busy-messages.ts";
-import type { Connection, ConnectionHandlers } from "./connection.ts";
+import type { Connection, ConnectionHandlers, LinkJudge } from "./connection.ts";
 import { framePrefixBytes, frameType } from "./frame.ts";
 import type { Frame } from "./frame.ts";
 import { FieldReader, type HeaderField, headerBytesMax } from "./header-codec.ts";

@@ -349,14 +349,6 @@ export const errors = {
   founderRefused: "ERR this node gave its bootstrap vote to another node, or is already in a cluster",
   lastVoter: "ERR the last voting node cannot be removed or demoted while the cluster has other members",
   nonVotingBootstrap: "ERR this node has voting no, so it can only join a cluster",
-  certificateRequired:
-    "DENIED this node serves only clients with a certificate (tls-auth-clients), and holders of the cluster-token",
-  tokenRequired:
-    "ERR this cluster has a cluster-token: give it to every node, and a gateway-token to every gateway",
-  noAuthOrToken:
-    "NOAUTH Authentication required. Nodes of this cluster log in with its cluster-token, and gateways with a gateway-token.",
-  linkNotEncrypted:
-    "ERR tls-cluster: this node accepts peer connections only over TLS, with a certificate from a trusted CA",
   nodeSupports: "ERR RAFT.NODE supports ADD / REMOVE / REPLACE / MOVE / PROMOTE / DEMOTE only",
   handoverPending: "TRYAGAIN a spare is taking over the vote of that node",
   transferTargetNonVoting: "ERR the target node is a non-voting replica: run RAFT.NODE PROMOTE first",

@@ -4,6 +4,7 @@ import type { Socket, SocketHandler } from "bun";
 import { unknownHost } from "../peer/connection.ts";
 import { keepAlive } from "../peer/sockets/tcp-option.ts";
 import { errors } from "../resp/errors.ts";
+import { linkErrors } from "../resp/link-errors.ts";
 import type { Security } from "../tls/security.ts";
 import { guestsFor, refusalOf } from "./client/admission.ts";
 import type { Client } from "./client/client.ts";
@@ -102,7 +103,7 @@ export class Acceptor {
     const lacksCertificate =
       encryption?.tokenId !== undefined && !hasToken && security?.needsCertificate === true;
     const refusal = lacksCertificate
-      ? errors.certificateRequired
+      ? linkErrors.certificateRequired
       : refusalOf(socket.remoteAddress ?? unknownHost, {
           clientCount: this.#placesTaken - this.guestCount,
           clientCountMax: this.clientCountMax,

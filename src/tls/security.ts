@@ -119,10 +119,6 @@ export class Security {
     this.#options = options;
     const { config } = options;
     this.#use(materialsOf((name) => config.get(name)));
-    const unverifiable = (read: OptionReader): string | null =>
-      read("tls-auth-clients") === "yes" && read("tls-port") !== 0 && servesClientsByToken(read)
-        ? "tls-auth-clients yes needs tls-cert-file, tls-key-file and tls-ca-cert-file: a cluster-token issues no certificates for clients"
-        : null;
     const problem =
       config.origin("tls-auth-clients").kind === "default" ? null : unverifiable((name) => config.get(name));
     if (problem !== null) throw new CertificateError(problem);
@@ -424,6 +420,13 @@ function materialsOf(read: OptionReader): Materials | null {
 function servesClientsByToken(read: OptionReader): boolean {
   const hasFiles = fileOptions.some((name) => read(name) !== "");
   return read("cluster-token") !== "" && !hasFiles && linkEncryptionIn(read) === "no";
+}
+
+/** The default of `tls-auth-clients` is ignored for the token's certificate, but an explicit `yes` must not be. */
+function unverifiable(read: OptionReader): string | null {
+  return read("tls-auth-clients") === "yes" && read("tls-port") !== 0 && servesClientsByToken(read)
+    ? "tls-auth-clients yes needs tls-cert-file, tls-key-file and tls-ca-cert-file: a cluster-token issues no certificates for clients"
+    : null;
 }
 
 function clientSettingsOf(read: OptionReader): ClientSettings {

@@ -64,6 +64,7 @@ export function holderFault(id: string, certificate: X509Certificate): string {
     : otherTokenFault(otherId, id);
 }
 
+/** As a clause about the remote end. */
 export function otherTokenFault(remoteId: string, ownId: string): string {
   return `the remote end has another cluster-token: its id is ${remoteId}, and here it is ${ownId}`;
 }

@@ -35,6 +35,7 @@ const betweenHolders = {
   demand: "certificate",
 } as const;
 
+/** It is made again when the tokens or the hosts change. */
 export class TokenContexts {
   readonly #holders: readonly Holder[];
   readonly #settings: ClientSettings;

@@ -208,14 +208,16 @@ test("getMatching() knows both styles of names", () => {
   ]);
 });
 
-test("a pattern finds every name that is answered, with the same value, except the passwords for nodes", () => {
+test("a pattern finds every name that is answered, with the same value, except the secrets of nodes and gateways", () => {
   const config = new Config();
   config.set(["hz", "100"]);
   const names = [...options.flatMap(namesOf), ...inapplicable().keys()].flatMap((name) => [
     name,
     `raft.${name}`,
   ]);
-  const byName = config.getMatching(names.filter((name) => !/(cluster|gateway)-password$/.test(name)));
+  const byName = config.getMatching(
+    names.filter((name) => !/(cluster|gateway)-(password|token)$/.test(name)),
+  );
   expect(new Map(config.getMatching(["*"]))).toEqual(new Map(byName));
   expect(config.getMatching(["dbfile*", "h?"]).flat()).toEqual(["dbfilename", "dump.rdb", "hz", "100"]);
 });

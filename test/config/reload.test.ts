@@ -9,15 +9,16 @@ import { options } from "../../src/config/options.ts";
 import { reloadJoin, reloadSecrets } from "../../src/config/reload.ts";
 import { rewriteConfigFile } from "../../src/config/rewrite.ts";
 import { systemFiles } from "../../src/config/system-files.ts";
+import { secretFor } from "./secret-samples.ts";
 
 const root = mkdtempSync(join(tmpdir(), "vlot-reload-"));
 afterAll(() => rmSync(root, { recursive: true }));
 
 /** `@` in `lines` stands for a file with the secret `old`. */
-function started(lines, { flags = [], env = {} } = {}) {
+function started(lines, { flags = [], env = {}, old = "old" } = {}) {
   const folder = mkdtempSync(join(root, "case-"));
   const [path, secret] = [join(folder, "vlot.conf"), join(folder, "secret")];
-  writeFileSync(secret, "old\n", { mode: 0o600 });
+  writeFileSync(secret, `${old}\n`, { mode: 0o600 });
   writeFileSync(path, lines.replaceAll("@", secret));
   const load = () => parseArguments([path, ...flags], { env, files: systemFiles, subcommands: [] }).config;
   const config = load();
@@ -34,15 +35,16 @@ function started(lines, { flags = [], env = {} } = {}) {
 const secrets = options.filter(({ secret }) => secret === true).map(({ name }) => name);
 
 test.each(secrets)("%s follows its file, but only when that has changed and is valid", (name) => {
-  const { config, hangUp, secret } = started(`${name}-file @`);
+  const [old, set, fresh] = ["old", "set", "new"].map((word) => secretFor(name, word));
+  const { config, hangUp, secret } = started(`${name}-file @`, { old });
   const heard = [];
   config.onChange(name, (value) => heard.push(value));
-  config.set([name, "set"]);
+  config.set([name, set]);
   expect(hangUp()).toEqual([]);
   writeFileSync(secret, "");
   expect(hangUp()).toContainEqual(expect.stringMatching(`^Could not reload ${name},.* is empty`));
-  writeFileSync(secret, "new\n");
-  expect([hangUp(), hangUp(), heard]).toEqual([[`Reloaded ${name}`], [], ["set", "new"]]);
+  writeFileSync(secret, `${fresh}\n`);
+  expect([hangUp(), hangUp(), heard]).toEqual([[`Reloaded ${name}`], [], [set, fresh]]);
 });
 
 test("a secret that a judge refuses is tried again at the next SIGHUP", () => {
@@ -74,10 +76,11 @@ test("join follows a valid configuration file, unless a flag gives it", () => {
 test.each(secrets.filter((name) => name !== "requirepass"))(
   "CONFIG REWRITE writes a new %s to its file",
   (name) => {
-    const { config, load, path, rewrite, secret } = started(`${name}-file @`);
-    config.set([name, "brand-new"]);
-    expect([rewrite(), load().get(name), statSync(secret).mode & 0o777]).toEqual([null, "brand-new", 0o600]);
-    expect(readFileSync(path, "latin1")).not.toContain("brand-new");
+    const [old, fresh] = ["old", "brand-new"].map((word) => secretFor(name, word));
+    const { config, load, path, rewrite, secret } = started(`${name}-file @`, { old });
+    config.set([name, fresh]);
+    expect([rewrite(), load().get(name), statSync(secret).mode & 0o777]).toEqual([null, fresh, 0o600]);
+    expect(readFileSync(path, "latin1")).not.toContain(fresh);
   },
 );
 

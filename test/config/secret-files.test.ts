@@ -10,6 +10,7 @@ import { rewriteText } from "../../src/config/rewrite.ts";
 import { keyPasswordIn, readSecretFile } from "../../src/config/secret-files.ts";
 import { startFiles } from "../../src/config/start-files.ts";
 import { served } from "./in-memory-files.ts";
+import { secretFor } from "./secret-samples.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "vlot-secrets-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -25,17 +26,18 @@ const passwordIn = (text: string): string =>
 test.each(options.filter(({ secret }) => secret === true).map((row) => [row.name, row] as const))(
   "%s comes from a file by flag, variable and configuration file, and is never printed or rewritten",
   (name, row) => {
-    const files = { s: "hunter2\n", "v.conf": `${name}-file s\n` };
+    const secret = secretFor(name, "hunter2");
+    const files = { s: `${secret}\n`, "v.conf": `${name}-file s\n` };
     for (const { config, warnings } of [
       served([`--${name}-file`, "s"], files),
       served([], files, { [`${environmentNameOf(row)}_FILE`]: "s" }),
       served(["v.conf"], files),
     ]) {
-      expect([config.text(name), warnings]).toEqual(["hunter2", []]);
-      expect(printedConfig(config)).not.toContain("hunter2");
+      expect([config.text(name), warnings]).toEqual([secret, []]);
+      expect(printedConfig(config)).not.toContain(secret);
       const rewritten = `${name}-file s\n`;
       expect(rewriteText(`${name} old\n${rewritten}`, config)).toBe(rewritten);
-      expect(config.set([name, "changed"])).toBeNull();
+      expect(config.set([name, secretFor(name, "changed")])).toBeNull();
       expect(rewriteText("", config)).toMatch(new RegExp(`^# .*\n(raft\\.)?${rewritten}$`));
     }
   },

@@ -158,6 +158,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "peer/sockets/tcp-option.ts",
       "shard-state/client-address.ts",
       "shard-state/pins.ts",
+      "shard-state/remote-levels.ts",
       "shard-state/slots.ts",
       "shard-state/views",
       "storage/disk/disk.ts",

@@ -4,18 +4,18 @@ import { type Config, linkEncryptionOf } from "../../config/config.ts";
 import { requiresToken } from "../../config/link-security.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import type { ClientPort } from "../../engine/ports/client-port.ts";
-import { errors } from "../../resp/errors.ts";
+import { linkErrors } from "../../resp/link-errors.ts";
 
 /** The error reply unless the client's connection is secure enough to be that of a node. */
 export function nodeRefusal({ access, encryption }: ClientPort, config: Config): string | null {
   const isByToken = encryption?.tokenId !== undefined;
   if (isByToken ? !encryption.isCertified : requiresToken(config)) {
     access.noteMissingToken();
-    return errors.tokenRequired;
+    return linkErrors.tokenRequired;
   }
   return encryption?.isCertified === true || linkEncryptionOf(config) !== "yes"
     ? null
-    : errors.linkNotEncrypted;
+    : linkErrors.notEncrypted;
 }
 
 /** The same for a gateway, which shows no certificate under a token. So its user must have a password. */

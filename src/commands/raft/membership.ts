@@ -169,7 +169,8 @@ function runReplace(context: LocalContext, args: readonly string[]): void {
 /** A former member asks for a new place, with the arguments of REPLACE. Only nodes send this. */
 function runRejoin(context: LocalContext, args: readonly string[]): void {
   const { client, cluster: port, config, reply } = context;
-  if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+  const insecure = nodeRefusal(client, config);
+  if (insecure !== null) return reply.error(insecure);
   if (args[5] !== port.clusterId) return reply.error(errors.otherClusterId);
   const formerId = parseNodeId(args[2]!, 1);
   const id = parseNodeId(args[3]!, 1);

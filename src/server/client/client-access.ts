@@ -9,6 +9,7 @@ import type { ReportedDenial } from "../../engine/call-report.ts";
 import type { ClientAccessPort, Login } from "../../engine/ports/client-port.ts";
 import type { FoundCommand } from "../../engine/table.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { linkErrors } from "../../resp/link-errors.ts";
 import { type AccessControl, type ClientIdentity, tokenHolder } from "./access-control.ts";
 import type { Client } from "./client.ts";
 import { LoginConfirmation } from "./login-confirmation.ts";
@@ -127,7 +128,7 @@ export class ClientAccess implements ClientAccessPort {
     const isOfNodes = command.group === "raft" && command.isAllowedForNodes === true;
     if (!isOfNodes || !this.#access.requiresToken) return errors.noAuth;
     this.noteMissingToken();
-    return errors.noAuthOrToken;
+    return linkErrors.noAuthOrToken;
   }
 
   /** The leader does not know when the connection logged in, so nothing goes there before the login is confirmed. */

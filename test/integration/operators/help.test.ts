@@ -19,7 +19,7 @@ scenario("--help fits one screen on a terminal, and lists every option in a pipe
   expect(lines.filter(({ length }) => length > 80)).toEqual([]);
   const subcommands = [...full.matchAll(/^ {7}vlot (\w+) /gm)].map(([, name]) => name);
   expect(subcommands).toContain("restore");
-  expect(subcommands.filter((name) => !short.includes(`\n  ${name} `))).toEqual([]);
+  expect(subcommands.filter((name) => !new RegExp(`^  (and .*)?\\b${name}\\b`, "m").test(short))).toEqual([]);
 
   expect(await onTerminal(place, ["help", "options"], ({ length }) => length >= full.length)).toBe(full);
 });

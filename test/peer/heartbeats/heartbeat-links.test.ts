@@ -32,7 +32,7 @@ const showing = ({ certificate, key }: IssuedCertificate): ContextOptions => ({
   demand: "valid certificate",
 });
 
-let encryption = showing(issue(["127.0.0.1"]));
+let encryption = [{ context: showing(issue(["127.0.0.1"])) }];
 
 const told: string[] = [];
 /** Nobody may get a link for that. */
@@ -145,7 +145,7 @@ test("a link that has ended comes again, with the certificate that is in use by 
   heartbeats.turned(20);
   const speaker = heartbeats.speakerBeside(node.wanted);
   await until("a link", () => node.shown === "CN=node");
-  encryption = showing(issue(["127.0.0.1"], authority, "renewed"));
+  encryption = [{ context: showing(issue(["127.0.0.1"], authority, "renewed")) }];
   heartbeats.encryptionChanged();
   await Bun.sleep(20);
   expect(node.open).toBe(1);

@@ -9,7 +9,7 @@ import { options } from "../../src/config/options.ts";
 import { reloadJoin, reloadSecrets } from "../../src/config/reload.ts";
 import { rewriteConfigFile } from "../../src/config/rewrite.ts";
 import { systemFiles } from "../../src/config/system-files.ts";
-import { secretFor } from "./secret-samples.ts";
+import { flagsFor, secretFor } from "./secret-samples.ts";
 
 const root = mkdtempSync(join(tmpdir(), "vlot-reload-"));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -36,7 +36,7 @@ const secrets = options.filter(({ secret }) => secret === true).map(({ name }) =
 
 test.each(secrets)("%s follows its file, but only when that has changed and is valid", (name) => {
   const [old, set, fresh] = ["old", "set", "new"].map((word) => secretFor(name, word));
-  const { config, hangUp, secret } = started(`${name}-file @`, { old });
+  const { config, hangUp, secret } = started(`${name}-file @`, { old, flags: flagsFor(name) });
   const heard = [];
   config.onChange(name, (value) => heard.push(value));
   config.set([name, set]);
@@ -77,7 +77,7 @@ test.each(secrets.filter((name) => name !== "requirepass"))(
   "CONFIG REWRITE writes a new %s to its file",
   (name) => {
     const [old, fresh] = ["old", "brand-new"].map((word) => secretFor(name, word));
-    const { config, load, path, rewrite, secret } = started(`${name}-file @`, { old });
+    const { config, load, path, rewrite, secret } = started(`${name}-file @`, { old, flags: flagsFor(name) });
     config.set([name, fresh]);
     expect([rewrite(), load().get(name), statSync(secret).mode & 0o777]).toEqual([null, fresh, 0o600]);
     expect(readFileSync(path, "latin1")).not.toContain(fresh);

@@ -10,7 +10,7 @@ import { rewriteText } from "../../src/config/rewrite.ts";
 import { keyPasswordIn, readSecretFile } from "../../src/config/secret-files.ts";
 import { startFiles } from "../../src/config/start-files.ts";
 import { served } from "./in-memory-files.ts";
-import { secretFor } from "./secret-samples.ts";
+import { flagsFor, secretFor } from "./secret-samples.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "vlot-secrets-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -27,18 +27,20 @@ test.each(options.filter(({ secret }) => secret === true).map((row) => [row.name
   "%s comes from a file by flag, variable and configuration file, and is never printed or rewritten",
   (name, row) => {
     const secret = secretFor(name, "hunter2");
+    const flags = flagsFor(name);
+    const ofFlags = rewriteText("", served(flags).config).replace(/^#.*\n/, "");
     const files = { s: `${secret}\n`, "v.conf": `${name}-file s\n` };
     for (const { config, warnings } of [
-      served([`--${name}-file`, "s"], files),
-      served([], files, { [`${environmentNameOf(row)}_FILE`]: "s" }),
-      served(["v.conf"], files),
+      served([`--${name}-file`, "s", ...flags], files),
+      served(flags, files, { [`${environmentNameOf(row)}_FILE`]: "s" }),
+      served(["v.conf", ...flags], files),
     ]) {
       expect([config.text(name), warnings]).toEqual([secret, []]);
       expect(printedConfig(config)).not.toContain(secret);
       const rewritten = `${name}-file s\n`;
-      expect(rewriteText(`${name} old\n${rewritten}`, config)).toBe(rewritten);
+      expect(rewriteText(`${name} old\n${rewritten}${ofFlags}`, config)).toBe(`${rewritten}${ofFlags}`);
       expect(config.set([name, secretFor(name, "changed")])).toBeNull();
-      expect(rewriteText("", config)).toMatch(new RegExp(`^# .*\n(raft\\.)?${rewritten}$`));
+      expect(rewriteText(ofFlags, config)).toMatch(new RegExp(`^${ofFlags}# .*\n(raft\\.)?${rewritten}$`));
     }
   },
 );

@@ -10,3 +10,8 @@ export function secretFor(name, word) {
   const [id, password] = [6, 24].map((length) => bytes(length).toString("hex"));
   return gatewayTokenText({ id, publicKey: bytes(65), password, user: word });
 }
+
+/** The flags without which the option is refused. */
+export function flagsFor(name) {
+  return name === "gateway-token" ? ["--role", "gateway", "--join", "a:1"] : [];
+}

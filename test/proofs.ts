@@ -4,6 +4,7 @@
 import { Glob } from "bun";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { withinRunner } from "./runtime-settings.ts";
 import { check, nodesFolder, removeFolders, root, tests } from "./stage-commands.ts";
 import { runStages } from "./stages.ts";
 
@@ -91,7 +92,7 @@ const plantedBugs = [
 ];
 const seedsPerBugMax = 200;
 
-const simulate = (args) => check(["test/sim/simulate.ts", ...args]);
+const simulate = (args) => check(["test/sim/simulate.ts", ...args], withinRunner);
 
 /** Also the counts of work and allocations. With the sizes of the quick run, and with the optimizing compiler as users have it. */
 function longScenarios() {
@@ -106,12 +107,13 @@ function longScenarios() {
   });
 }
 
-function hunt() {
-  const failures = plantedBugs
-    .filter((name) => simulate(["--mutants", "--seeds", String(seedsPerBugMax), "--only", name]).failed > 0)
-    .map((name) => `the planted bug ${name} was not found`);
-  return { passed: plantedBugs.length - failures.length, failed: failures.length, failures };
-}
+const hunt = () =>
+  simulate([
+    "--mutants",
+    "--seeds",
+    String(seedsPerBugMax),
+    ...plantedBugs.flatMap((name) => ["--only", name]),
+  ]);
 
 const stages = [
   ...Object.entries(runs).map(([name, args]) => ({ name, run: () => simulate(args) })),

@@ -26,6 +26,8 @@ interface Catch {
 
 const plant = join(import.meta.dir, "plant.ts");
 const noticeLengthMax = 110;
+/** Whether a seed fails without any planted bug, by its histories and its number. */
+const verdicts = new Map<string, Promise<boolean>>();
 
 /** Prints the table; resolves with the number of bugs that were not found. */
 export async function huntMutants({ seeds, jobs, names, print }: HuntOptions): Promise<number> {
@@ -35,18 +37,27 @@ export async function huntMutants({ seeds, jobs, names, print }: HuntOptions): P
   const width = Math.max(...hunted.map(({ name }) => name.length));
   let missed = 0;
   if (hunted.length > 1) print(`${"mutant".padEnd(width)}  seed  run  seconds  noticed`);
-  for (const mutant of hunted) {
-    const hasOwnHunt = mutant.isAboutLeases === true || mutant.isAboutTakeovers === true;
-    const { found, seedsRun, seconds } = hasOwnHunt
-      ? huntByScript(mutant, seeds)
-      : await hunt(mutant, seeds, jobs);
+  const report = (mutant: Mutant, { found, seedsRun, seconds }: Catch): void => {
     if (found === null) missed++;
     const seed = String(found?.seed ?? "-").padStart(4);
     const notice = found === null ? "NOT FOUND" : noticeOf(found);
     print(
       `${mutant.name.padEnd(width)}  ${seed}  ${String(seedsRun).padStart(3)}  ${seconds.toFixed(1).padStart(7)}  ${notice}`,
     );
-  }
+  };
+  // Most bugs are found by one of the first seeds, so the processes hunt different bugs.
+  const waiting = [...hunted];
+  const hunterCount = Math.min(jobs, hunted.length);
+  const huntInTurn = async (): Promise<void> => {
+    for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
+      const hasOwnHunt = mutant.isAboutLeases === true || mutant.isAboutTakeovers === true;
+      const caught = hasOwnHunt
+        ? huntByScript(mutant, seeds)
+        : hunt(mutant, seeds, Math.floor(jobs / hunterCount));
+      report(mutant, await caught);
+    }
+  };
+  await Promise.all(Array.from({ length: hunterCount }, huntInTurn));
   if (hunted.length > 1)
     print(`${hunted.length - missed} of ${hunted.length} found within ${seeds} seeds each`);
   return missed;
@@ -87,7 +98,7 @@ async function hunt({ name, histories = "cluster" }: Mutant, seeds: number, jobs
 }
 
 /** These histories never fail without the bug: a test of their own sees to that. */
-function huntByScript({ name, isAboutLeases }: Mutant, seeds: number): Catch {
+async function huntByScript({ name, isAboutLeases }: Mutant, seeds: number): Promise<Catch> {
   const started = performance.now();
   const command = [
     process.execPath,
@@ -96,14 +107,19 @@ function huntByScript({ name, isAboutLeases }: Mutant, seeds: number): Catch {
     join(import.meta.dir, isAboutLeases === true ? "lease-hunt.ts" : "takeover-hunt.ts"),
     String(seeds),
   ];
-  const { stdout, exitCode } = Bun.spawnSync(command, { env: { ...process.env, MUTANT: name } });
+  const child = Bun.spawn(command, { env: { ...process.env, MUTANT: name } });
+  const [stdout, exitCode] = await Promise.all([child.stdout.text(), child.exited]);
   if (exitCode !== 0) throw new Error(`the hunt for ${name} ended with status ${exitCode}`);
-  const [, seed, failure = ""] = /^(\d+) (.*)/.exec(stdout.toString()) ?? [];
+  const [, seed, failure = ""] = /^(\d+) (.*)/.exec(stdout) ?? [];
   const found = seed === undefined ? null : { seed: Number(seed), failure };
   return { found, seedsRun: found?.seed ?? seeds, seconds: (performance.now() - started) / 1000 };
 }
 
-async function failsAnyway(seed: number, histories: HistoryKind): Promise<boolean> {
+function failsAnyway(seed: number, histories: HistoryKind): Promise<boolean> {
+  return verdicts.getOrInsertComputed(`${histories} ${seed}`, () => failsWithoutBug(seed, histories));
+}
+
+async function failsWithoutBug(seed: number, histories: HistoryKind): Promise<boolean> {
   let fails = false;
   await runSeeds({
     from: seed,

@@ -52,6 +52,7 @@ export class ClusterLinks implements ChosenLinks {
   readonly #join: JoinAddresses;
   readonly #gate: HistoryGate;
   #verdict: JoinVerdict = { kind: "wait", problem: "" };
+  #loggedProblem = "";
 
   constructor(options: ClusterLinksOptions) {
     this.#options = options;
@@ -138,10 +139,12 @@ export class ClusterLinks implements ChosenLinks {
     if (before.kind === "start over") return;
     this.#verdict = verdict;
     if (verdict.kind === "start over") return outdated(verdict.problem);
-    if (verdict.problem !== before.problem && verdict.problem !== "" && this.home?.state !== null)
-      logger.warning(
-        `${verdict.kind === "wait" ? "The gateway serves nothing" : "The gateway keeps to its cluster"}: ${verdict.problem}`,
-      );
+    // Until the home's leader has named the other shards, their addresses seem to be those of other clusters.
+    if (verdict.problem !== this.#loggedProblem && this.home?.state !== null) {
+      this.#loggedProblem = verdict.problem;
+      const decision = verdict.kind === "wait" ? "serves nothing" : "keeps to its cluster";
+      if (verdict.problem !== "") logger.warning(`The gateway ${decision}: ${verdict.problem}`);
+    }
     if (verdict.kind !== before.kind) changed();
   }
 

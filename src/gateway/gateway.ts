@@ -31,6 +31,7 @@ import { hasRemoteShards } from "../shard-state/sharded-cluster.ts";
 import { ClusterLinks, type ClusterLinksOptions } from "./cluster-links.ts";
 import { ClusterMap } from "./cluster-map.ts";
 import { HomeCalls } from "./home-calls.ts";
+import { refusedLogin } from "./join-addresses.ts";
 import { Logins, type LoginsOptions } from "./logins.ts";
 import type { MemberView } from "./protocol.ts";
 import type { ShardWatch } from "./shard-watch.ts";
@@ -95,6 +96,7 @@ export class Gateway implements Forwarder {
       outdated: events.outdated,
     });
     this.logins = new Logins({
+      waitRefusal: () => this.waitRefusal(),
       ...{ clock: options.clock, config, links: this.links, changed: events.usersChanged },
       usersInUse: () =>
         [...options.server().clients].flatMap(({ access }) => (access.isLoggedIn ? access.user : [])),
@@ -284,7 +286,8 @@ export class Gateway implements Forwarder {
   }
 
   waitRefusal(): string {
-    const { home, isAgreed, joinProblem } = this.links;
+    const { failure, home, isAgreed, joinProblem } = this.links;
+    if (refusedLogin.test(failure)) return gatewayErrors.loginRefused;
     return joinProblem === "" || (isAgreed && home?.isLinked === true)
       ? errors.clusterDown
       : gatewayErrors.otherCluster;

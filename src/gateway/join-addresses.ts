@@ -34,7 +34,8 @@ interface Seed {
 }
 
 const resolveIntervalMs = 1000;
-const refusedLogin = /^(WRONGPASS|NOAUTH|NOPERM) /;
+/** The failure of a link whose node has refused the gateway's user. */
+export const refusedLogin: RegExp = /^(WRONGPASS|NOAUTH|NOPERM) /;
 
 /** One for each `ClusterLinks`. */
 export class JoinAddresses {
@@ -116,7 +117,13 @@ export class JoinAddresses {
     if (!hasServed && (isRefused || (isOpen && isPatient))) return { kind: "wait", problem };
     this.#servedName ??= own[0]!.answer!.clusterName ?? "";
     this.#isConfirmed = isMost(own) || (own.length > 0 && own.every(({ answer }) => this.#isPinned(answer!)));
-    return { kind: "serve", problem };
+    const isDoubtful = !this.#isConfirmed && isLinked && own.length > 0;
+    return {
+      kind: "serve",
+      problem: isDoubtful
+        ? `too few addresses of join confirm it: ${listOf(seeds)}. Set cluster-name to be sure`
+        : problem,
+    };
   }
 
   #isPinned({ clusterName }: Pick<MemberView, "clusterName">): boolean {
@@ -142,22 +149,26 @@ export class JoinAddresses {
   }
 }
 
+function listOf(seeds: readonly Seed[]): string {
+  return seeds
+    .map(({ address, answer }) => {
+      if (answer === null) return `${address} has not answered`;
+      const name = (answer.clusterName ?? "") === "" ? "" : ` named ${JSON.stringify(answer.clusterName)}`;
+      return `${address} belongs to ${answer.shardId}${name}`;
+    })
+    .join(", ");
+}
+
 function problemOf(
   seeds: readonly Seed[],
   { own, others }: { readonly own: readonly Seed[]; readonly others: readonly Seed[] },
   wantedName: string,
 ): string {
-  const answered = seeds.filter(({ answer }) => answer !== null);
-  const list = answered
-    .map(({ address, answer }) => {
-      const name = (answer!.clusterName ?? "") === "" ? "" : ` named ${JSON.stringify(answer!.clusterName)}`;
-      return `${address} belongs to ${answer!.shardId}${name}`;
-    })
-    .join(", ");
+  const list = listOf(seeds);
   if (own.length > 0 && others.length > 0)
     return `the addresses of join belong to different clusters: ${list}. Correct join, or set cluster-name`;
   if (others.length > 0)
     return `join leads to another cluster: ${list}. To use that one, restart the gateway`;
-  if (own.length > 0 || answered.length === 0) return "";
+  if (own.length > 0 || seeds.every(({ answer }) => answer === null)) return "";
   return `no address of join has the cluster-name ${JSON.stringify(wantedName)}: ${list}`;
 }

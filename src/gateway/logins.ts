@@ -8,13 +8,14 @@ import { defaultUserName } from "../engine/permissions/user.ts";
 import type { Login } from "../engine/ports/client-port.ts";
 import { textsIn } from "../engine/slots/encoded-replies.ts";
 import { Definitions } from "../keyspace/definitions.ts";
-import { errors } from "../resp/errors.ts";
 import type { ClusterLinks } from "./cluster-links.ts";
 import type { UserView } from "./protocol.ts";
 
 export interface LoginsOptions {
   readonly clock: Clock;
   readonly config: Config;
+  /** The error reply when no leader has answered in time. */
+  readonly waitRefusal: () => string;
   /** The users of the clients that are logged in. */
   readonly usersInUse: () => Iterable<string>;
   readonly links: Pick<ClusterLinks, "homeLink" | "openLinks" | "requests">;
@@ -56,7 +57,7 @@ export class Logins {
     return links.requests.askLeader(
       { link: links.homeLink, args, waitMs: config.get("leader-wait-timeout") },
       ({ kind, reply }) => {
-        if (kind !== "done") return done(errors.clusterDown);
+        if (kind !== "done") return done(this.#options.waitRefusal());
         const [ticket] = textsIn(reply);
         if (ticket !== undefined && this.#tickets.get(attempt.user) !== ticket) {
           this.#present(attempt.user, ticket);

@@ -315,7 +315,7 @@ function accessProblem(nodes: readonly NodeView[]): Finding | null {
   return {
     ...unknown(
       first,
-      "Check the address, ask another node, or start this one; if its service has failed, systemctl status vlot says why. A node that times out may be busy with a long script.",
+      "Check the address, ask another node, or start this one; if its service has failed, systemctl status vlot says why. A node that times out may be busy with a long script. A gateway times out while it has no link to a leader: its log says why.",
     ),
     severity: "down",
   };

@@ -39,8 +39,8 @@ function voterCountProblems(leader: NodeView, nodes: readonly NodeView[]): reado
   if (count >= wanted) return [];
   return [
     {
-      severity: "hint",
-      text: `voter-count is ${wanted}, but the cluster has only ${count} ${count === 1 ? "voter" : "voters"}.`,
+      severity: count === 1 ? "risk" : "hint",
+      text: `voter-count is ${wanted}, but the cluster has only ${count === 1 ? "1 voter, so writes are acknowledged from one disk" : `${count} voters`}.`,
       advice: `Start more nodes with --join ${leader.address}, or lower voter-count. The leader promotes a spare when it has caught up; a witness only as the first one beside two data nodes.`,
       command: "",
     },

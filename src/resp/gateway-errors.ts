@@ -7,6 +7,7 @@ export const gatewayErrors = {
     `ERR CONFIG SET failed (possibly related to argument '${name}') - each node has its own value of this option: connect to the nodes`,
   otherCluster:
     "LOADING The addresses in this gateway's join do not all belong to its cluster: see its log, or /readyz",
+  loginRefused: "LOADING The nodes refuse this gateway's login: see its log, or /readyz",
   clusterPassword:
     "ERR a gateway must not use the nodes' cluster-password: create a user with ACL SETUSER gateway on >password +raft.gateway",
   tooManyLinks:

@@ -64,6 +64,9 @@ test("voter-count 1 is a risk with several members, and missing voters are a hin
   const single = { settings: { "voter-count": "1" } };
   expect(await findingsOf([single, spare, spare])).toEqual([expect.stringMatching(/^risk .*from one disk/)]);
   expect(await findingsOf([single])).toEqual([]);
+  expect(await findingsOf([{ settings: { "voter-count": "3" } }])).toEqual([
+    expect.stringMatching(/^risk .*only 1 voter, so writes are acknowledged from one disk/),
+  ]);
   expect(await findingsOf([{ settings: { "voter-count": "5" } }, well, well])).toEqual([
     expect.stringMatching(/^hint \| voter-count is 5, but the cluster has only 3 voters/),
   ]);

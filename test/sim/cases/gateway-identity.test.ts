@@ -1,8 +1,9 @@
 // A gateway serves one cluster and one history.
 
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { featureLevel } from "../../../src/base/version.ts";
 import { readinessOf } from "../../../src/gateway/gateway-status.ts";
+import { silentLogger } from "../../support/silent-logger.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { VirtualGateway } from "../gateways/virtual-gateway.ts";
 
@@ -19,9 +20,15 @@ function clusters({ seed = 1, count = 2, machines = 2, names = [] } = {}) {
 
 function launch({ whole }, join, settings = {}) {
   const all = { join: join.map((name) => `${name}:6379`).join(), "leader-wait-timeout": "500", ...settings };
+  const warnings = [];
+  const loggerOf = spyOn(whole, "loggerOf").mockReturnValue({
+    ...silentLogger,
+    warning: (line) => warnings.push(line),
+  });
   const gateway = new VirtualGateway(whole, { name: "g1", featureLevel, settings: all });
+  loggerOf.mockRestore();
   whole.run(1500);
-  return gateway;
+  return Object.assign(gateway, { warnings });
 }
 
 function statusOf({ serving }) {
@@ -35,6 +42,9 @@ test.each([1, 2, 3, 4])("it serves nothing while its addresses disagree, and say
     "-LOADING The addresses in this gateway's join",
   );
   expect(statusOf(gateway)).toMatch(/different clusters: bn1:6379 belongs to \w+, an1:6379 belongs to/);
+  expect(gateway.warnings.join()).toMatch(
+    /The gateway serves nothing: .*different clusters: bn1:6379 belongs to/,
+  );
   world.shards[1].machines[0].kill();
   world.whole.runUntil("the gateway is ready", () => gateway.isReady);
   expect(world.talk(gateway).ask("GET cluster")).toEqual(["a"]);
@@ -47,13 +57,16 @@ test("cluster-name chooses among the addresses", () => {
   for (const machine of world.shards[0].machines) machine.kill();
   expect(world.talk(gateway).ask("GET cluster")[0]).toStartWith("-LOADING");
   expect(statusOf(gateway)).toContain('no address of join has the cluster-name "ours"');
+  expect(statusOf(gateway)).toContain("an1:6379 has not answered");
 });
 
 test("it does not serve an open cluster while most addresses refuse its login", () => {
   const world = clusters();
   world.talk(world.shards[0].leader, "ACL SETUSER default >secret");
   const gateway = launch(world, ["an1", "an2", "bn1"]);
-  expect(world.talk(gateway).ask("GET cluster")[0]).toStartWith("-LOADING");
+  expect(world.talk(gateway).ask("GET cluster")[0]).toStartWith(
+    "-LOADING The nodes refuse this gateway's login",
+  );
   expect(statusOf(gateway)).toContain("NOAUTH");
 });
 
@@ -62,6 +75,9 @@ test("it stops serving the only cluster that had answered, when another address 
   for (const machine of world.shards[0].machines) machine.kill();
   const gateway = launch(world, ["an1", "an2", "bn1"]);
   const client = world.talk(gateway, "PING");
+  expect(gateway.warnings.join()).toContain(
+    "too few addresses of join confirm it: an1:6379 has not answered",
+  );
   for (const machine of world.shards[0].machines) machine.start();
   world.whole.run(1500);
   expect(client.ask("GET cluster")).toEqual(["lost"]);

@@ -246,6 +246,8 @@ export const ruleLevels = {
   answersLeaderQuestions: 18,
   /** The membership lists the nodes that were removed for `dead-member-timeout`, which may join again by themselves. */
   recordsTimedOutMembers: 18,
+  /** The membership records `bootstrap-expect` until the cluster has that many voters. */
+  recordsExpectedVoters: 18,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

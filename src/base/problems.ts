@@ -13,6 +13,7 @@ export const problems = {
   // If it is in the minority, it stalls.
   "other-history": { text: "has another history than a member", isReady: true },
   "address-taken": { text: "announces another member's address", isReady: true },
+  bootstrapping: { text: "waits for more of the nodes of bootstrap-expect", isReady: false },
   stalled: { text: "applies no new entries", isReady: false },
   "time-ahead": { text: "has a cluster time in the future", isReady: false },
   "wrong-clock": { text: "has a wrong clock", isReady: true },

@@ -54,6 +54,7 @@ const agreement: AgreementStatus = {
   clockSkewMs: 0,
   timeAheadMs: 0,
   takenAddress: null,
+  awaitedVoterCount: 0,
   lostWrites: null,
   foreignCall: null,
 };

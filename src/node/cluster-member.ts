@@ -20,6 +20,7 @@ import { errors } from "../resp/errors.ts";
 import { witnessErrors } from "../resp/witness-errors.ts";
 import type { SnapshotStore } from "../storage/snapshots/snapshot-store.ts";
 import { haltErrors } from "../resp/halt-errors.ts";
+import { awaitedVoterCount } from "./membership/bootstrap-quorum.ts";
 import { Administration } from "./membership/administration.ts";
 import type { Archiver } from "./archiving/archiver.ts";
 import { BlockedRequests } from "./requests/blocked-requests.ts";
@@ -335,7 +336,18 @@ export class ClusterMember {
     if (this.replica.isThrottled) return errors.throttled;
     if (this.disposition === "refuse")
       return witnessErrors.noData(this.whereToGo === undefined ? null : formatAddress(this.whereToGo));
+    if (this.awaitsVoters) return errors.bootstrapIncomplete;
     return this.awaitedError ?? this.haltError ?? (this.isReplaying ? errors.loading : errors.clusterDown);
+  }
+
+  /** As `awaitedVoterCount`. */
+  get awaitedVoterCount(): number {
+    return awaitedVoterCount(this.raft.membership, this.#options.files.identity);
+  }
+
+  /** This node leads, and would serve clients if the cluster had more voters. */
+  get awaitsVoters(): boolean {
+    return this.raft.role === "leader" && this.#canServe && this.awaitedVoterCount > 0;
   }
 
   /** The error reply while the cluster waits for a data node; otherwise null. */
@@ -522,7 +534,7 @@ export class ClusterMember {
   }
 
   #currentDisposition(): Disposition {
-    if (this.raft.role === "leader") return this.#canServe ? "serve" : "wait";
+    if (this.raft.role === "leader") return this.#canServe && this.awaitedVoterCount === 0 ? "serve" : "wait";
     // Whoever was removed hears of no other leader: its clients have nothing to wait for.
     if (this.leader === undefined && !this.raft.isRemoved) return "wait";
     // A node finds the outcome of a forwarded write by applying the log, which a witness does not do.

@@ -177,17 +177,24 @@ export class EmptyNode {
 
   /** For `init` and `bootstrap-expect`. */
   bootstrapByOption(): void {
-    if (this.formerMember === null) this.#bootstrapCluster(undefined, this.#options.firstSlots);
+    const { config, firstSlots } = this.#options;
+    if (this.formerMember === null)
+      this.#bootstrapCluster(undefined, firstSlots, config.get("bootstrap-expect"));
     else this.search("start");
   }
 
-  #bootstrapCluster(clusterId: string | undefined, slots?: readonly SlotRange[] | null): string {
+  #bootstrapCluster(
+    clusterId: string | undefined,
+    slots?: readonly SlotRange[] | null,
+    expectedVoters = 0,
+  ): string {
     const id = clusterId ?? this.#prospect?.clusterId ?? randomHex(this.#options.random, 32);
     const nodeId = this.#prospect?.nodeId ?? newNodeId(this.#options);
     const address = this.#options.advertised(null);
     const bootstrapNode = { id: nodeId, ...address, voting: true };
     const firstSlots = slots ?? firstSlotsOf(this.#options.config);
-    this.#becomeMember({ clusterId: id, nodeId, founder: bootstrapNode, address }, firstSlots);
+    const identity = { clusterId: id, nodeId, founder: bootstrapNode, address };
+    this.#becomeMember(expectedVoters > 1 ? { ...identity, expectedVoters } : identity, firstSlots);
     this.#options.logger.notice(`Bootstrapped cluster ${id} as node ${nodeId} at ${formatAddress(address)}`);
     return id;
   }

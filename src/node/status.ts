@@ -37,6 +37,8 @@ export interface AgreementStatus {
   readonly timeAheadMs: number;
   /** As `Relocation.takenAddress`. */
   readonly takenAddress: string | null;
+  /** `bootstrap-expect` while the cluster has too few voters to serve; otherwise 0. */
+  readonly awaitedVoterCount: number;
   /** Null unless the node has diverged. */
   readonly lostWrites: (LostWrites & { readonly path: string }) | null;
   /** Null unless a member of another cluster calls this node. */

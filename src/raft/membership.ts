@@ -64,7 +64,12 @@ export function changeMembership(before: Membership, change: MembershipChange): 
   const planned = "isWitness" in change ? after.members.filter(({ staysLearner }) => !staysLearner) : [];
   const isUnsafe =
     areMostWitnesses(after.members.filter(({ voting }) => voting)) || areMostWitnesses(planned);
-  return isUnsafe ? "witness-majority" : after;
+  if (isUnsafe) return "witness-majority";
+  const { expectedVoters = 0, ...bootstrapped } = after;
+  const voterCount = votersOf(after).size;
+  const isReduced =
+    (change.kind === "remove" || change.kind === "demote") && voterCount < votersOf(before).size;
+  return voterCount >= expectedVoters || isReduced ? bootstrapped : after;
 }
 
 /** Such voters could commit an entry that no data node has. */

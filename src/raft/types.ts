@@ -63,6 +63,8 @@ export interface Membership {
   readonly timedOutIds?: readonly NodeId[];
   /** The feature level at which the cluster runs (base/version.ts); it never goes down. Left out for level 1. */
   readonly level?: number;
+  /** `bootstrap-expect`, until the cluster has had that many voters or an operator has reduced them. From feature level 18 on. */
+  readonly expectedVoters?: number;
   /** In the one entry by which an operator sets the time back to its stamp. */
   readonly timeReset?: TimeReset;
   /** In the one entry by which an operator skips a command (node/replica/skipped-commands.ts). It means nothing to the core. */

@@ -318,6 +318,8 @@ export const errors = {
     "ERR this node has neither diverged from its cluster, nor is it a single node at the address of another cluster's member",
   loading: "LOADING Raft module is loading data",
   clusterDown: "CLUSTERDOWN No raft leader",
+  bootstrapIncomplete:
+    "CLUSTERDOWN Too few of the nodes of bootstrap-expect have joined the cluster: see vlot doctor",
   throttled: "THROTTLED too many writes are waiting for a majority of the nodes",
   timeoutNotCommitted: "TIMEOUT not committed yet",
   timeoutNoQuorum: "TIMEOUT no quorum for read",

@@ -356,7 +356,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     holdsLevel: false,
     agreement: {
       ...{ problems: [], stalledMs: 0, missingIndex: 0, clockSkewMs: 0, timeAheadMs: 0 },
-      ...{ lostWrites: null, foreignCall: null, takenAddress: null },
+      ...{ lostWrites: null, foreignCall: null, takenAddress: null, awaitedVoterCount: 0 },
     },
     halt: null,
     loading: cluster.isLoading

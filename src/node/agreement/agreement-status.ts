@@ -11,7 +11,10 @@ import { setClockMsMin } from "./cluster-clock.ts";
 /** O(members). A node that has no cluster yet has no problems. */
 export function agreementOf(
   life: Pick<NodeLife, "clock" | "lostPlace" | "lostWrites" | "state">,
-  member: Pick<ClusterMember, "members" | "progress" | "relocation" | "replica" | "reports" | "rules"> | null,
+  member: Pick<
+    ClusterMember,
+    "awaitedVoterCount" | "members" | "progress" | "relocation" | "replica" | "reports" | "rules"
+  > | null,
 ): AgreementStatus {
   const { clock, lostPlace, lostWrites, state } = life;
   const clockSkewMs = clock.skewMs;
@@ -22,12 +25,14 @@ export function agreementOf(
   const timeAheadMs = isClockSet ? Math.max(0, Math.floor(logMs - nowMs)) : 0;
   const stalledMs = member?.progress.stalledMs ?? 0;
   const takenAddress = member?.relocation.takenAddress ?? null;
+  const awaitedVoterCount = member?.awaitedVoterCount ?? 0;
   const holds: Readonly<Record<Problem, boolean>> = {
     diverged: state === "diverged",
     replacing: state === "replacing",
     "two-clusters": lostPlace.isSecondCluster,
     "other-history": member?.members.some(({ id }) => member.reports.history.contradicts(id)) === true,
     "address-taken": takenAddress !== null,
+    bootstrapping: awaitedVoterCount > 0,
     stalled: stalledMs > 0,
     // Below that level, nodes that are not ready would hold up the rolling upgrade that brings the remedy.
     "time-ahead": timeAheadMs > wrongTimeMs && member?.rules.resetsTime === true,
@@ -37,6 +42,6 @@ export function agreementOf(
     problems: (Object.keys(holds) as Problem[]).filter((problem) => holds[problem]),
     missingIndex: member?.reports.history.missingIndex ?? 0,
     foreignCall: member === null ? null : lostPlace.calls.recent,
-    ...{ stalledMs, clockSkewMs, timeAheadMs, lostWrites, takenAddress },
+    ...{ stalledMs, clockSkewMs, timeAheadMs, lostWrites, takenAddress, awaitedVoterCount },
   };
 }

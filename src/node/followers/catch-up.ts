@@ -18,6 +18,7 @@ export interface CatchUpOptions {
   readonly commands: CommandTable;
   readonly config: Config;
   readonly member: Pick<FollowingMember, "raft" | "replica" | "transport"> & {
+    readonly awaitsVoters: boolean;
     readonly disposition: string;
     readonly haltError: string | null;
     readonly isLedByWitness: boolean;
@@ -63,7 +64,7 @@ export class CatchUp {
   /** Calls `done` at the end of a turn once this node has caught up, or the time is up. False, without a call, if there is nothing to wait for. */
   wait(done: (hasCaughtUp: boolean) => void): boolean {
     const { clock, config, member } = this.#options;
-    const isSoleVoter = member.disposition === "serve" && member.raft.leaseEndMs === Infinity;
+    const isSoleVoter = this.#isLeading && member.raft.leaseEndMs === Infinity;
     const canApply = member.replica.stateMachine.isLoaded && member.haltError === null;
     if (isSoleVoter || !canApply) return false;
     const nowMs = clock.monotonicMs();
@@ -116,13 +117,19 @@ export class CatchUp {
     this.#release(this.#callers.length, false);
   }
 
+  /** Logins must not wait during a bootstrap: the nodes that join need them. */
+  get #isLeading(): boolean {
+    const { member } = this.#options;
+    return member.disposition === "serve" || member.awaitsVoters;
+  }
+
   readonly #ask = (): void => {
     if (this.#question !== null || this.#callers.length === 0) return;
     const { commands, member } = this.#options;
     const { leaderId, currentTerm } = member.raft;
     const number = this.#nextNumber++;
     const question: Question = { number, leaderId, callerCount: this.#callers.length, answer: null };
-    if (member.disposition === "serve") {
+    if (this.#isLeading) {
       this.#question = question;
       confirmState(member.replica, commands, (isConfirmed) => {
         if (this.#question !== question) return;

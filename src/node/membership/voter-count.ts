@@ -28,6 +28,7 @@ export interface VoterCountOptions {
   readonly logger: Logger;
   readonly member: Leader & {
     readonly administration: Pick<Administration, "change">;
+    readonly awaitsVoters: boolean;
     readonly disposition: string;
     readonly ticks: { readonly isCatchingUp: boolean };
     wake(): void;
@@ -86,7 +87,8 @@ export class VoterCount {
     const { membership } = member.raft;
     this.#noticeMembers(membership);
     const vacancies = vacancyCount(membership, config);
-    if (vacancies === Infinity || member.disposition !== "serve" || this.#isChanging) return;
+    if (vacancies === Infinity || this.#isChanging) return;
+    if (member.disposition !== "serve" && !member.awaitsVoters) return;
     // After a stall of this process, all others seem silent.
     if (member.ticks.isCatchingUp || member.raft.membershipIndex > member.raft.commitIndex) return;
     const followers = this.#followers();

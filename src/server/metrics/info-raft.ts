@@ -141,6 +141,7 @@ function agreementFields({ agreement }: RaftStatus): readonly Field[] {
     ["raft_time_ahead_ms", agreement.timeAheadMs],
   ];
   if (agreement.takenAddress !== null) fields.push(["raft_taken_address", agreement.takenAddress]);
+  if (agreement.awaitedVoterCount > 0) fields.push(["raft_expected_voters", agreement.awaitedVoterCount]);
   if (missingIndex > 0) fields.push(["raft_missing_index", missingIndex]);
   if (lost !== null) {
     const counts = `commands=${lost.commandCount},from_index=${lost.firstIndex}`;

@@ -5,7 +5,8 @@
 // form, and `[[database, part of the name, …], …]`. A non-voting replica, from level 13 on, has `true` as its fifth element.
 // A spare or a witness, from level 17 on, has that flag in any case, and then whether it is a spare and whether it is a witness.
 // An entry that resets the time, from level 17 on, has the old time as text and a flag after the level instead.
-// Once a member has timed out, from level 18 on, `[feature level, timed-out id, …]` stands in the place of the level.
+// Once a member has timed out, from level 18 on, `[feature level, timed-out id, …]` stands in the place of the level. So it does during a
+// bootstrap, with `[expected voters]` as its last element.
 //
 // The bytes may come from a peer, and msgpackr's decoder understands far more than this (extensions, typed arrays,
 // arrays that claim four thousand million elements). So it only sees bytes that `isPlain` has walked through:
@@ -35,8 +36,9 @@ const unpackr = new Unpackr({ useRecords: false });
 /** The body of a record that carries `membership`; the caller's to keep. */
 export function encodeMembership(membership: Membership): Uint8Array {
   const members = membership.members.map(fieldsOf);
-  const { skip, timedOutIds, timeReset } = membership;
-  const level = timedOutIds === undefined ? levelOf(membership) : [levelOf(membership), ...timedOutIds];
+  const { expectedVoters, skip, timedOutIds = [], timeReset } = membership;
+  const extras = [...timedOutIds, ...(expectedVoters === undefined ? [] : [[expectedVoters]])];
+  const level = extras.length === 0 ? levelOf(membership) : [levelOf(membership), ...extras];
   if (timeReset !== undefined)
     return packr.pack([members, membership.usedIds, level, String(timeReset.fromMs), timeReset.keepsTtls]);
   if (skip !== undefined) {
@@ -58,10 +60,18 @@ export function decodeMembership(body: Uint8Array): Membership | null {
   const members = rawMembers.map(memberOf);
   if (!members.every((member) => member !== null)) return null;
   if (value.length === 2) return { members, usedIds: rawIds };
-  const [level, ...timedOutIds]: unknown[] =
+  const [level, ...extras]: unknown[] =
     Array.isArray(rawLevel) && rawLevel.length > 1 ? rawLevel : [rawLevel];
+  const last = extras.at(-1);
+  const timedOutIds = isCount(last) ? extras.slice(0, -1) : extras;
   if (typeof level !== "number" || level <= 1 || !timedOutIds.every(isNodeId)) return null;
-  const plain = { members, usedIds: rawIds, level, ...(timedOutIds.length > 0 && { timedOutIds }) };
+  const plain = {
+    members,
+    usedIds: rawIds,
+    level,
+    ...(timedOutIds.length > 0 && { timedOutIds }),
+    ...(isCount(last) && { expectedVoters: last[0] }),
+  };
   if (value.length === 3) return plain;
   if (value.length === 5) {
     const timeReset = timeResetOf(value.slice(3));
@@ -69,6 +79,10 @@ export function decodeMembership(body: Uint8Array): Membership | null {
   }
   const skip = skipOf(rawSkip);
   return skip === null ? null : { ...plain, skip };
+}
+
+function isCount(raw: unknown): raw is [number] {
+  return Array.isArray(raw) && raw.length === 1 && typeof raw[0] === "number" && raw[0] > 1;
 }
 
 function fieldsOf({ id, host, port, voting, staysLearner, isSpare, isWitness }: Member): unknown[] {

@@ -3,6 +3,7 @@
 //   {"format":1,"clusterId":"…","nodeId":1234,"founder":null,"address":{"host":"10.0.0.1","port":6379}}
 //   crc32 1a2b3c4d
 
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Member, Membership, NodeId } from "../../raft/types.ts";
 import type { Disk } from "../disk/disk.ts";
 import { rejoinAdvice, StorageError } from "../errors.ts";
@@ -21,20 +22,27 @@ export interface Identity {
   readonly nodeId: NodeId;
   /** Set on the node that created the cluster: the one member of the first membership. Null on one that joined. */
   readonly founder: Member | null;
+  /** `bootstrap-expect`, if the node created the cluster by that option and it is more than 1. */
+  readonly expectedVoters?: number;
   /** Where the other nodes reached this one when it joined; where they do now is in the configuration. */
   readonly address: Address;
 }
 
 /** The membership with which a founder begins, at feature level `level`; null for a node that joined. */
-export function foundingMembership({ founder }: Identity, level: number): Membership | null {
+export function foundingMembership({ expectedVoters, founder }: Identity, level: number): Membership | null {
   if (founder === null) return null;
-  return { members: [founder], usedIds: [founder.id], ...(level === 1 ? {} : { level }) };
+  return {
+    members: [founder],
+    usedIds: [founder.id],
+    ...(level === 1 ? {} : { level }),
+    ...(expectedVoters !== undefined && rulesAt(level).recordsExpectedVoters && { expectedVoters }),
+  };
 }
 
 /** Writes or replaces the file, durably on return. */
 export function writeIdentity(disk: Disk, directory: string, identity: Identity): void {
-  const { clusterId, nodeId, founder, address } = identity;
-  writeNote(disk, directory, fileName, { clusterId, nodeId, founder, address });
+  const { clusterId, nodeId, founder, address, expectedVoters } = identity;
+  writeNote(disk, directory, fileName, { clusterId, nodeId, founder, address, expectedVoters });
 }
 
 /** Throws StorageError when the file is missing, damaged or newer. */
@@ -59,12 +67,12 @@ function damaged(path: string): StorageError {
 }
 
 function identityOf(value: Record<string, unknown>): Identity | null {
-  const { clusterId, nodeId } = value;
+  const { clusterId, expectedVoters, nodeId } = value;
   const address = addressOf(value["address"]);
   const founder = value["founder"] === null ? null : memberOf(value["founder"]);
   if (typeof clusterId !== "string" || clusterId.length > clusterIdBytesMax) return null;
   if (!isInteger(nodeId) || address === null || founder === undefined) return null;
-  return { clusterId, nodeId, founder, address };
+  return { clusterId, nodeId, founder, address, ...(isInteger(expectedVoters) && { expectedVoters }) };
 }
 
 /** The address in a note's field; null when there is none. */

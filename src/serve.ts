@@ -21,7 +21,7 @@ import {
 import type { Config } from "./config/config.ts";
 import { CommandTable } from "./engine/table.ts";
 import { addressSpaceWarning, demandExecutableMemory } from "./node/executable-memory.ts";
-import { advertisedAddress } from "./node/membership/advertised-address.ts";
+import { advertisedAddress, announceableHosts } from "./node/membership/advertised-address.ts";
 import { CommandFailure } from "./node/replica/command-failure.ts";
 import { StoreError } from "./object-store/object-store.ts";
 import { HeartbeatThread } from "./peer/heartbeats/heartbeat-thread.ts";
@@ -161,6 +161,10 @@ class NodeProcess {
       siblings: this.#options.host?.siblings,
       archive: archiveOf(this.#config),
       firstSlots: this.#options.host?.firstSlots,
+      announceableHosts: () =>
+        announceableHosts(this.#config, { bound: this.#serving.server.bound }).filter((host) =>
+          this.#security.isValidFor(host),
+        ),
       advertised: (before) => {
         const { port, bound } = this.#serving.server;
         const address = advertisedAddress(this.#config, port, before, { bound });

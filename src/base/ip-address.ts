@@ -11,6 +11,11 @@ export function isIpAddress(text: string): boolean {
   return isIpv4(text) || isIpv6(text);
 }
 
+/** Whether `host` leads every machine to itself. */
+export function isLoopbackHost(host: string): boolean {
+  return (host.startsWith("127.") && isIpv4(host)) || host === "::1" || host === "localhost";
+}
+
 /** Whether `text` is an IPv4 address in dotted notation. */
 export function isIpv4(text: string): boolean {
   return ipv4.test(text);

@@ -30,7 +30,7 @@ export const raftOptions = [
       name: "addr",
       type: "address",
       when: "init",
-      help: "host:port at which clients and other nodes reach this node; must be routable for all of them. Empty: port, on an address from bind or else this machine's first non-loopback address (127.0.0.1 while protected-mode blocks other machines). To change a member's address, restart it with a new addr or port; the other nodes learn the change. When empty, a member keeps its previous host as long as this machine has that address.",
+      help: "host:port at which clients and other nodes reach this node; must be routable for all of them. Empty: port, on the address of this machine that leads to the other nodes; without other nodes, on an address from bind or else the first non-loopback one (127.0.0.1 while protected-mode blocks other machines). To change a member's address, restart it with a new addr or port; the other nodes learn the change. When empty, a member keeps its previous host as long as this machine has that address, unless the other nodes reach it only at another one.",
     },
     {
       name: "sharding",

@@ -55,6 +55,8 @@ const agreement: AgreementStatus = {
   timeAheadMs: 0,
   takenAddress: null,
   awaitedVoterCount: 0,
+  joinRefusal: null,
+  unreachedAddress: null,
   lostWrites: null,
   foreignCall: null,
 };

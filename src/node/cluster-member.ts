@@ -9,6 +9,8 @@ import { isWitness } from "../config/witness-role.ts";
 import type { ExecutionEvents } from "../engine/execution-events.ts";
 import type { LinkJudge } from "../peer/connection.ts";
 import { awaitedNodes } from "./membership/copies.ts";
+import { JoinCheck } from "./membership/join-check.ts";
+import { Reachability } from "./membership/reachability.ts";
 import { VoterCount } from "./membership/voter-count.ts";
 import { roleProblem } from "./witness/role-check.ts";
 import { SlowWitnesses } from "./witness/slow-witnesses.ts";
@@ -133,6 +135,8 @@ export class ClusterMember {
   #successorId: NodeId = noNode;
   readonly #options: ClusterMemberOptions;
   readonly relocation: Relocation;
+  readonly reachability: Reachability;
+  readonly joinCheck: JoinCheck;
   readonly #gate: EntryGate;
   #members: readonly Member[] = [];
   #sendsToWitnesses = false;
@@ -169,6 +173,8 @@ export class ClusterMember {
     this.blocked = new BlockedRequests(clock, this.unheard);
     const linkOptions = transportOptionsOf(config, formatAddress(identity.address));
     this.relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });
+    this.reachability = new Reachability({ ...options, member: this });
+    this.joinCheck = new JoinCheck({ ...options, member: this });
     this.exchange = newExchange(this, options);
     this.reports = new MemberReports({ ...options, member: this, faultFound: options.events.historyFault });
     this.progress = new ProgressWatch({ ...options, member: this });
@@ -192,12 +198,7 @@ export class ClusterMember {
     const slotsReopened = (): void => this.#slotsReopened();
     this.sharding = new Sharding({ ...options, member: this, linkOptions, slotsReopened });
     this.#roleAnnouncer = new RoleAnnouncer(this, logger);
-    this.#reactions = new MemberReactions(this, {
-      ...options,
-      limits: this.limits,
-      dataLoading: this.#dataLoading,
-      changed: () => this.#changed(),
-    });
+    this.#reactions = this.#newReactions();
     this.compactor = newCompactor(this, options);
     this.archiver = newArchiver(this, options);
     this.lending = new SnapshotLending({ ...options, member: this });
@@ -216,6 +217,15 @@ export class ClusterMember {
     if (this.#stopped) return;
     this.transport.closeLinks(problemOf);
     this.sharding.proxy.links.closeLinks(problemOf);
+  }
+
+  #newReactions(): MemberReactions {
+    return new MemberReactions(this, {
+      ...this.#options,
+      limits: this.limits,
+      dataLoading: this.#dataLoading,
+      changed: () => this.#changed(),
+    });
   }
 
   #newReplica(room: LogRoom): Replica {

@@ -351,12 +351,12 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
   }
 
   slots(link: ClientLink = {}): readonly ClusterNodeView[] {
-    const { clock, config, advertised } = this.#options;
+    const { clock, config } = this.#options;
     const settings = this.keyspace?.settings ?? new Map<string, string>();
     const views = clusterNodeViews(this.#member, {
       clock,
       config,
-      advertised,
+      advertised: () => this.life.address,
       clusterId: this.clusterId,
       settings,
     });

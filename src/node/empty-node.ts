@@ -16,6 +16,7 @@ import { afterReset, type FormerMember } from "../storage/notes/former-member.ts
 import type { Identity } from "../storage/notes/identity.ts";
 import type { ClusterClock } from "./agreement/cluster-clock.ts";
 import { credentialsOf, firstSlotsOf } from "./configured.ts";
+import { AddressChoice } from "./membership/address-choice.ts";
 import { drawNodeId } from "./membership/administration.ts";
 import type { BootstrapState } from "./membership/bootstrap-state.ts";
 import { Bootstrap } from "./membership/bootstrap.ts";
@@ -55,6 +56,7 @@ export interface EmptyNodeOptions extends ClusterNodeOptions {
 /** One for each process. It does nothing while the node belongs to a cluster. */
 export class EmptyNode {
   readonly #options: EmptyNodeOptions;
+  readonly #choice: AddressChoice;
   /** Chosen at the first request. */
   #prospect: Prospect | null = null;
   #joiner: Joiner | null = null;
@@ -70,6 +72,12 @@ export class EmptyNode {
 
   constructor(options: EmptyNodeOptions) {
     this.#options = options;
+    this.#choice = new AddressChoice(options);
+  }
+
+  /** The address that this node announces while it has no cluster. */
+  get address(): Address {
+    return this.#choice.address;
   }
 
   /** A request for a place in a cluster is under way. */
@@ -88,7 +96,10 @@ export class EmptyNode {
       this.#lastJoinFailure ||
       this.#bootstrap?.waitReason ||
       "looking for the other nodes";
-    return this.#search?.status(progress) ?? (this.#bootstrap?.isActive === true ? progress : "");
+    return (
+      this.#search?.status(progress) ??
+      (this.#bootstrap?.isActive === true ? progress : (this.#joiner?.reason ?? ""))
+    );
   }
 
   /** The member that keeps this directory from bootstrapping a cluster by its options; null if there is none, or the node has a cluster. */
@@ -178,8 +189,8 @@ export class EmptyNode {
   /** For `init` and `bootstrap-expect`. */
   bootstrapByOption(): void {
     const { config, firstSlots } = this.#options;
-    if (this.formerMember === null)
-      this.#bootstrapCluster(undefined, firstSlots, config.get("bootstrap-expect"));
+    const expectedVoters = config.get("bootstrap-expect");
+    if (this.formerMember === null) this.#bootstrapCluster(undefined, firstSlots, expectedVoters);
     else this.search("start");
   }
 
@@ -190,7 +201,7 @@ export class EmptyNode {
   ): string {
     const id = clusterId ?? this.#prospect?.clusterId ?? randomHex(this.#options.random, 32);
     const nodeId = this.#prospect?.nodeId ?? newNodeId(this.#options);
-    const address = this.#options.advertised(null);
+    const address = this.address;
     const bootstrapNode = { id: nodeId, ...address, voting: true };
     const firstSlots = slots ?? firstSlotsOf(this.#options.config);
     const identity = { clusterId: id, nodeId, founder: bootstrapNode, address };
@@ -210,6 +221,7 @@ export class EmptyNode {
       addresses,
       expect: config.get("bootstrap-expect"),
       self: () => this.bootstrapState,
+      choice: this.#choice,
       storePromise: (bootstrapNode) => life.useDisk(() => life.directory()?.promiseFounder(bootstrapNode)),
       found: (offsetsMs) => {
         if (!this.#isIdle) return;
@@ -221,14 +233,14 @@ export class EmptyNode {
   }
 
   get bootstrapState(): BootstrapState {
-    const { advertised, config, life, nonce } = this.#options;
+    const { config, life, nonce } = this.#options;
     return {
       // A node that waits to be replaced belongs to a cluster, and must not take part in bootstrapping another.
       member: !life.isEmpty(),
       isFormerMember: this.formerMember !== null,
       isNonVoting: !config.get("voting"),
       isWitness: isWitness(config),
-      address: formatAddress(advertised(null)),
+      address: formatAddress(this.address),
       nonce,
       clusterName: config.get("cluster-name"),
       promisedTo: life.directory()?.founderPromise ?? "",
@@ -306,15 +318,19 @@ export class EmptyNode {
   }
 
   #join(wanted: JoinRequest, done: Done): void {
-    const { addresses, failed } = wanted;
     if (!this.#isIdle) return done(errors.clusterAlreadyMember);
+    this.#isJoining = true;
+    this.#choice.chooseFor(wanted.addresses, () => this.#askForPlace(wanted, done));
+  }
+
+  #askForPlace(wanted: JoinRequest, done: Done): void {
+    const { addresses, failed } = wanted;
     const { config, clock, logger, network, featureLevel } = this.#options;
     const nodeId =
       wanted.clusterId === undefined ? newNodeId(this.#options) : drawNodeId(this.#options.random);
-    const self = this.#options.advertised(null);
+    const self = this.address;
     const credentials = credentialsOf(config);
     const timeoutMs = config.get("join-timeout");
-    this.#isJoining = true;
     const request = placeRequest(config, nodeId, self, wanted);
     const means = { config, network, clock, logger, credentials, featureLevel };
     this.#joiner = new Joiner({ ...means, request, nodeId, addresses, timeoutMs }, (result) => {
@@ -331,6 +347,7 @@ export class EmptyNode {
   }
 
   #cancelJoin(): void {
+    this.#choice.cancel();
     this.#joiner?.cancel();
     this.#joiner = null;
     this.#isJoining = false;

@@ -11,7 +11,7 @@ import type { Disk } from "../storage/disk/disk.ts";
 import type { ApplyMarkerStore } from "../storage/notes/apply-marker.ts";
 import type { SnapshotSize } from "../storage/snapshots/snapshot-file.ts";
 import type { IndexMemoryOptions } from "./search/index-memory.ts";
-import type { Advertised } from "./membership/relocation.ts";
+import type { Advertised, AnnounceableHosts } from "./membership/relocation.ts";
 import type { SliceSchedulerOptions } from "../base/slice-scheduler.ts";
 import type { IndexFilesOptions } from "./search/index-files.ts";
 import type { LinkEnvironment } from "../peer/transport-options.ts";
@@ -35,6 +35,9 @@ export interface ClusterMemberOptions
   /** Puts the snapshot at `path` in the place of the node's log and snapshot, durably. Throws DiskError. */
   readonly install: (path: string, size: SnapshotSize) => void;
   readonly advertised: Advertised;
+  readonly announceableHosts?: AnnounceableHosts | undefined;
+  /** Random for each start, so that a connection can be told to lead to this process. */
+  readonly nonce: string;
   /** Begins to note on disk that the log is safe up to `commitIndex`. */
   readonly checkpoint: (commitIndex: LogIndex) => void;
   /** What this build can do (base/version.ts). */

@@ -174,6 +174,7 @@ export class MemberReactions {
     else member.witness.poll();
     this.#warnOfAwaited();
     this.removalCheck.tick();
+    member.reachability.tick();
     raiseLevel(member, this.#options);
     member.followerReads.checkTimeouts(config.get("proxy-response-timeout"));
     member.proxyOrigin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));

@@ -14,12 +14,14 @@
 // A node that leaves at its own client's request is uninitialized again, once its files are archived. So is a removed node of `processes`,
 // which no supervisor would restart: it asks to join again, and exits only if the cluster refuses that.
 
+import { formatAddress } from "../config/parse-value.ts";
 import type { InitResult, LifePort } from "../engine/ports/membership-port.ts";
 import { afterReset, type FormerMember } from "../storage/notes/former-member.ts";
 import type { FormerHistory } from "../storage/set-aside-files.ts";
 import { type HistoryVerdict, judgeHistory } from "./agreement/former-history.ts";
 import { EmptyNode, type Prospect } from "./empty-node.ts";
 import { KeptFolders } from "./kept-folders.ts";
+import { reachNode } from "./membership/address-probe.ts";
 import { joinTextOf } from "./membership/former-member-search.ts";
 import { roleProblem } from "./witness/role-check.ts";
 import { LeaderHistory } from "./leader-history.ts";
@@ -57,6 +59,7 @@ export class NodeLife implements LifePort {
 
   readonly #options: ClusterNodeOptions;
   readonly #startedMs: number;
+  readonly #nonce: string;
   readonly #empty: EmptyNode;
   #opening: DirectoryOpening | null = null;
   #directory: DataDirectory | null = null;
@@ -76,6 +79,7 @@ export class NodeLife implements LifePort {
     this.#options = { ...options, clock: this.clock };
     const nonce = randomHex(options.random, 32);
     this.process = rulesAt(options.featureLevel).comparesMembers ? nonce : "";
+    this.#nonce = nonce;
     this.#startedMs = options.clock.monotonicMs();
     this.#empty = new EmptyNode({
       ...this.#options,
@@ -148,6 +152,11 @@ export class NodeLife implements LifePort {
   /** As `RaftStatus.formerMember`. */
   get formerMember(): FormerMember | null {
     return this.joinStatus === "" ? null : this.#empty.formerMember;
+  }
+
+  /** The address that this node announces. */
+  get address(): Address {
+    return this.#member?.relocation.address ?? this.#empty.address;
   }
 
   /** Null unless the node has diverged. */
@@ -274,6 +283,7 @@ export class NodeLife implements LifePort {
       ...this.#options,
       clock: this.clock,
       process: this.process === "" ? undefined : { name: this.process, startedMs: this.#startedMs },
+      nonce: this.#nonce,
       files,
       checkpoint: (commitIndex) => this.#checkpoint(commitIndex),
       install: (path, size) => void this.#directory?.install(path, size),
@@ -496,7 +506,11 @@ export class NodeLife implements LifePort {
   }
 
   bootstrapFields(): readonly string[] {
-    return bootstrapFields(this.#empty.bootstrapState);
+    return bootstrapFields({ ...this.#empty.bootstrapState, address: formatAddress(this.address) });
+  }
+
+  reach(address: Address, nonce: string, done: Done): void {
+    reachNode({ ...this.#options, nonce: this.#nonce }, address, nonce, done);
   }
 
   meet(address: string, nonce: string): readonly string[] {

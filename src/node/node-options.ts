@@ -13,6 +13,7 @@ import type { Advertised } from "./membership/relocation.ts";
 
 export interface ClusterNodeOptions extends Pick<
   ClusterMemberOptions,
+  | "announceableHosts"
   | "applyMarker"
   | "archive"
   | "executedFor"

@@ -1,6 +1,7 @@
 // The numbers of a node that INFO shows: a picture of the moment, made on demand. The node fills it; who prints it knows
 // only these records.
 
+import type { Address } from "../config/option.ts";
 import type { LongWait } from "../engine/requests/request.ts";
 import type { PrefixCounts } from "../keyspace/prefix-use.ts";
 import type { FormerMember } from "../storage/notes/former-member.ts";
@@ -39,6 +40,10 @@ export interface AgreementStatus {
   readonly takenAddress: string | null;
   /** `bootstrap-expect` while the cluster has too few voters to serve; otherwise 0. */
   readonly awaitedVoterCount: number;
+  /** As `JoinCheck.refusal`. */
+  readonly joinRefusal: string | null;
+  /** The address of a new member that knows no members yet; null on any other node. */
+  readonly unreachedAddress: Address | null;
   /** Null unless the node has diverged. */
   readonly lostWrites: (LostWrites & { readonly path: string }) | null;
   /** Null unless a member of another cluster calls this node. */

@@ -14,6 +14,8 @@ export interface Connection {
   readonly isLoggedIn?: boolean;
   /** The other end's address without its port, for the log. */
   readonly remoteAddress: string;
+  /** This end's address without its port. Left out where it is not known. */
+  readonly localAddress?: string | undefined;
   /**
    * Hands over as many of `bytes` as fit and answers how many; 0 when the buffer below is full, -1 when closed. The
    * caller may reuse `bytes` at once. After less than all was taken, `drain` says when to go on.

@@ -238,6 +238,11 @@ export class Transport {
     for (const { link } of this.#incoming.all()) close(link);
   }
 
+  /** Closes this node's own links. The new ones follow by themselves, with a new hello. */
+  reopenLinks(reason: string): void {
+    for (const peer of this.#members.values()) peer.forEachLink((link) => link.breakSoon(reason));
+  }
+
   /** Tells a former member, if it can be reached, that the entry at `index` removed it. False when it cannot. */
   sendRemovedNotice(id: NodeId, index: LogIndex): boolean {
     const link = this.#peer(id)?.control.link ?? null;

@@ -273,6 +273,12 @@ export class Security {
     return next;
   }
 
+  /** Whether other nodes would accept this node's certificate at `host`; true without encrypted links. */
+  isValidFor(host: string): boolean {
+    const faults = faultsOf(this.#materials?.uses ?? [], this.#options.clock.wallMs(), host);
+    return faults.every(({ kind }) => kind !== "host");
+  }
+
   #faultsOf(materials: Materials | null): Fault[] {
     return faultsOf(materials?.uses ?? [], this.#options.clock.wallMs(), this.ownHost);
   }

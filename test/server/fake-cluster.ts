@@ -84,6 +84,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
     return level < this.level ? `ERR level ${this.level} needed` : null;
   }
 
+  admitNode(_address: unknown, done: (error: string | null) => void): void {
+    done(null);
+  }
+
   addNode(
     { id, host, port }: { readonly id: number; readonly host: string; readonly port: number },
     done: (result: { readonly id: number; readonly clusterId: string } | { readonly error: string }) => void,
@@ -357,6 +361,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     agreement: {
       ...{ problems: [], stalledMs: 0, missingIndex: 0, clockSkewMs: 0, timeAheadMs: 0 },
       ...{ lostWrites: null, foreignCall: null, takenAddress: null, awaitedVoterCount: 0 },
+      ...{ joinRefusal: null, unreachedAddress: null },
     },
     halt: null,
     loading: cluster.isLoading

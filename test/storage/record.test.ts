@@ -199,6 +199,13 @@ describe("decodeMembership()", () => {
     }
   });
 
+  test("gives back the expected voters, also beside members that have timed out", () => {
+    for (const more of [{}, { timedOutIds: [8] }, { skip: { index: 5, position: 1 } }]) {
+      const membership = { members: [], usedIds: [7, 8], level: 18, expectedVoters: 3, ...more };
+      expect(decodeMembership(encodeMembership(membership))).toEqual(membership);
+    }
+  });
+
   test("gives back what encodeMembership() took, however large", () => {
     expect(decodeMembership(encodeMembership(someMembership))).toEqual(someMembership);
     const usedIds = Array.from({ length: 70_000 }, (_, i) => i * 3 + 1);

@@ -1,10 +1,13 @@
 // RAFT.BOOTSTRAP: what nodes with empty directories say to each other before there is a cluster, so that exactly one of
 // them founds it. The protocol is told in `node/membership/bootstrap.ts`. COMPARE is from a node that has yet to get its data (`node/kept-folders.ts`).
+// REACH and CHECK test the addresses of a node that joins (`node/membership/join-check.ts`).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
-import { isWord } from "./arguments.ts";
+import { outcomeLater } from "../outcome-later.ts";
+import { isWord, parseAddress } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 import { nodeRefusal } from "./known-nodes.ts";
 
@@ -12,12 +15,13 @@ const bootstrap = localCommand({
   ...raftFacts,
   name: "raft.bootstrap",
   summary:
-    "Internal: reports this node's bootstrap state to another node, grants that node a bootstrap vote, or compares its old log.",
+    "Internal: reports this node's bootstrap state to another node, grants that node a bootstrap vote, tests its address, or compares its old log.",
   internal: true,
   syntax: `operation=<STATE | MEET <address nonce> | PROMISE <founder-address [address-that-gave-way...]> |
-    COMPARE <cluster-id node-id:int index:int term:int checksum:int>>`,
+    COMPARE <cluster-id node-id:int index:int term:int checksum:int> | REACH <address nonce> | CHECK new-address>`,
   isAllowedForNodes: true,
-  run({ client, cluster, config, reply, server }, args) {
+  run(context, args) {
+    const { client, cluster, config, reply, server } = context;
     const insecure = config.get("cluster-token") === "" ? null : nodeRefusal(client, config);
     if (insecure !== null) return reply.error(insecure);
     const word = args[1] as string;
@@ -35,10 +39,21 @@ const bootstrap = localCommand({
       const [nodeId = 0, index = 0, term = 0, crc = 0] = numbers;
       if (numbers.some((number) => number < 0)) reply.error(errors.invalidArgument);
       else reply.simple(cluster.life.compareHistory({ clusterId: args[2]!, nodeId, index, term, crc }));
+    } else if (isWord(word, "reach") ? args.length === 4 : isWord(word, "check") && args.length === 3) {
+      runProbe(context, args);
     } else {
       reply.error(errorFor.wrongArity("raft.bootstrap"));
     }
   },
 });
+
+function runProbe({ client, cluster, reply }: LocalContext, [, , text = "", nonce]: readonly string[]): void {
+  const address = parseAddress(text);
+  if (address === null) return reply.error(errors.nodeAddressInvalid);
+  if (nonce !== undefined) return cluster.life.reach(address, nonce, outcomeLater(client));
+  const error = cluster.stateError();
+  if (error !== null) reply.error(error);
+  else cluster.membership.checkNode(address, outcomeLater(client));
+}
 
 export const bootstrapCommands: readonly LocalCommand[] = [bootstrap];

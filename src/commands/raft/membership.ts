@@ -102,7 +102,21 @@ function runAdd(context: LocalContext, args: readonly string[]): void {
   if (address === null) return reply.error(errors.nodeAddressInvalid);
   const error = joinerError(context, args.slice(4));
   if (error !== null) return reply.error(error);
-  context.cluster.membership.addNode({ id, ...address, ...roleIn(args) }, placeLater(context.client));
+  const { membership } = context.cluster;
+  const add = (done: (result: AddResult) => void): void =>
+    membership.addNode({ id, ...address, ...roleIn(args) }, done);
+  if (args.length === 6) placeIfReached(context, address, add);
+  else add(placeLater(client));
+}
+
+/** A node that asks for itself gets its place only when it and the members have reached each other. */
+function placeIfReached(
+  { client, cluster: port }: LocalContext,
+  address: Pick<NewNode, "host" | "port">,
+  place: (done: (result: AddResult) => void) => void,
+): void {
+  const done = placeLater(client);
+  port.membership.admitNode(address, (error) => (error === null ? place(done) : done({ error })));
 }
 
 /** A node with `voting no` asks by ADD-NONVOTING or REPLACE-NONVOTING, and a witness likewise. Older builds refuse these words. */
@@ -159,11 +173,11 @@ function runReplace(context: LocalContext, args: readonly string[]): void {
   const claimError = args[5] === port.clusterId ? port.membership.claimError(id, address) : null;
   const error = joinerError(context, args.slice(5)) ?? claimError;
   if (error !== null) return reply.error(error);
-  port.membership.administration.replaceNode(
-    id,
-    { id: by, ...address, ...roleIn(args) },
-    placeLater(context.client),
-  );
+  const replace = (done: (result: AddResult) => void): void =>
+    port.membership.administration.replaceNode(id, { id: by, ...address, ...roleIn(args) }, done);
+  // A node that knows the cluster's id has been its member, or has been called by one.
+  if (args.length === 7 && args[5] === "") placeIfReached(context, address, replace);
+  else replace(placeLater(context.client));
 }
 
 /** A former member asks for a new place, with the arguments of REPLACE. Only nodes send this. */
@@ -179,7 +193,9 @@ function runRejoin(context: LocalContext, args: readonly string[]): void {
   if (address === null) return reply.error(errors.nodeAddressInvalid);
   const error = port.membership.rejoinError(formerId) ?? joinerError(context, args.slice(5));
   if (error !== null) return reply.error(error);
-  port.membership.addNode({ id, ...address, ...roleIn(args) }, placeLater(client));
+  placeIfReached(context, address, (done) =>
+    port.membership.addNode({ id, ...address, ...roleIn(args) }, done),
+  );
 }
 
 /** As for REPLACE: a node that asks for itself names the cluster that it means. */

@@ -17,6 +17,19 @@ export interface MembershipPort {
   levelError(level: number): string | null;
   /** `id` 0 picks a random one. To be asked of any node; the error of one that does not lead says why. */
   addNode(newcomer: NewNode, done: (result: AddResult) => void): void;
+  /**
+   * For a node that asks for a place at `address`: `done` gets null if it and the members reach each other, and otherwise the error reply.
+   * It gets null at once if this node does not lead, or a member has that address.
+   */
+  admitNode(
+    address: { readonly host: string; readonly port: number },
+    done: (error: string | null) => void,
+  ): void;
+  /** The same for this member alone, at the leader's request. */
+  checkNode(
+    address: { readonly host: string; readonly port: number },
+    done: (error: string | null) => void,
+  ): void;
   /** Records a new address of member `id`. A node that does not lead answers with an error, but uses the new address from now on. */
   moveNode(
     id: number,
@@ -87,6 +100,12 @@ export interface LifePort {
     term: number;
     crc: number;
   }): string;
+  /** `done` gets null if the process with this nonce answers at `address`, and otherwise the error reply. */
+  reach(
+    address: { readonly host: string; readonly port: number },
+    nonce: string,
+    done: (error: string | null) => void,
+  ): void;
   /** Another empty node names itself. Returns the addresses and nonces, in turn, of the empty nodes that this one has heard of. */
   meet(address: string, nonce: string): readonly string[];
   /**

@@ -13,7 +13,14 @@ export function agreementOf(
   life: Pick<NodeLife, "clock" | "lostPlace" | "lostWrites" | "state">,
   member: Pick<
     ClusterMember,
-    "awaitedVoterCount" | "members" | "progress" | "relocation" | "replica" | "reports" | "rules"
+    | "awaitedVoterCount"
+    | "joinCheck"
+    | "members"
+    | "progress"
+    | "relocation"
+    | "replica"
+    | "reports"
+    | "rules"
   > | null,
 ): AgreementStatus {
   const { clock, lostPlace, lostWrites, state } = life;
@@ -40,6 +47,8 @@ export function agreementOf(
   };
   return {
     problems: (Object.keys(holds) as Problem[]).filter((problem) => holds[problem]),
+    joinRefusal: member?.joinCheck.refusal ?? null,
+    unreachedAddress: member?.members.length === 0 ? member.relocation.address : null,
     missingIndex: member?.reports.history.missingIndex ?? 0,
     foreignCall: member === null ? null : lostPlace.calls.recent,
     ...{ stalledMs, clockSkewMs, timeAheadMs, lostWrites, takenAddress, awaitedVoterCount },

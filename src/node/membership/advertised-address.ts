@@ -1,6 +1,6 @@
 // The address at which other nodes and clients reach this node, if the operator has not configured one.
 
-import { isIpAddress } from "../../base/ip-address.ts";
+import { isIpAddress, isLoopbackHost } from "../../base/ip-address.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { type OwnAddress, platform } from "../../platform/platform.ts";
@@ -35,6 +35,12 @@ export function advertisedAddress(
   return { host: before === null ? hosts.best : hosts.bestAfter(before.host), port: shownPort };
 }
 
+/** The hosts that this node may announce instead, if they lead to its peers: those on which it listens. None if an option names the host. */
+export function announceableHosts(config: Config, machine: Machine = {}): readonly string[] {
+  const announced = config.get("cluster-announce-hostname") || config.get("cluster-announce-ip");
+  return config.get("addr") !== null || announced !== "" ? [] : new BoundHosts(config, machine).external;
+}
+
 const wildcards: ReadonlyMap<string, AddressFamily> = new Map([
   ["*", "ipv4"],
   ["0.0.0.0", "ipv4"],
@@ -61,11 +67,17 @@ class BoundHosts {
 
   get best(): string {
     const named = this.#bound.filter((host) => !wildcards.has(host));
-    const outside = named.find((host) => !isLoopback(host));
+    const outside = named.find((host) => !isLoopbackHost(host));
     if (outside !== undefined) return outside;
     const loopback = named[0] ?? (this.#families.has("ipv4") ? "127.0.0.1" : "::1");
     if (this.#families.size === 0 || this.#isProtected) return loopback;
     return outsideAddress(this.#own(), this.#families) ?? loopback;
+  }
+
+  get external(): readonly string[] {
+    const named = this.#bound.filter((host) => !wildcards.has(host) && !isLoopbackHost(host));
+    const own = this.#families.size === 0 ? [] : this.#own();
+    return [...named, ...own.flatMap((each) => outsideAddress([each], this.#families) ?? [])];
   }
 
   bestAfter(before: string): string {
@@ -75,13 +87,9 @@ class BoundHosts {
     const own = this.#own();
     const [address] = before.split("%");
     // After a boot an interface may come up late; the old address is kept until a better one exists.
-    if (isLoopback(before) || own.some((known) => known.address === address)) return before;
+    if (isLoopbackHost(before) || own.some((known) => known.address === address)) return before;
     return outsideAddress(own, this.#families) ?? before;
   }
-}
-
-function isLoopback(host: string): boolean {
-  return host.startsWith("127.") || host === "::1" || host === "localhost";
 }
 
 // The IP addresses of this machine, and which of them other machines can reach. The runtime lists them through a netlink socket,

@@ -1,5 +1,7 @@
 // The answer to RAFT.BOOTSTRAP STATE.
 
+import type { ReplyValue } from "../../resp/reply-parser.ts";
+
 /** What a node says of itself to one that wants to found or join. */
 export interface BootstrapState {
   readonly member: boolean;
@@ -38,4 +40,9 @@ export function bootstrapStateOf(fields: readonly string[]): BootstrapState | nu
     isWitness: standing === "witness",
   };
   return { ...roles, address, nonce, clusterName, promisedTo };
+}
+
+/** The elements of an array of bulk strings; none for any other reply. */
+export function textsOf(value: ReplyValue | null): readonly string[] {
+  return value?.kind === "array" ? value.items.map((item) => (item.kind === "bulk" ? item.text : "")) : [];
 }

@@ -12,9 +12,8 @@ import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import type { Network } from "../../peer/connection.ts";
-import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { RemoteAnswer } from "../requests/resp-client.ts";
-import { type BootstrapState, bootstrapStateOf } from "./bootstrap-state.ts";
+import { type BootstrapState, bootstrapStateOf, textsOf } from "./bootstrap-state.ts";
 import { callTimeoutMsOf } from "./call-timeouts.ts";
 import { addressesOf, findSharedNames, type SharedName } from "./join-addresses.ts";
 
@@ -139,10 +138,24 @@ export class BootstrapSurvey {
   #learn({ address, state }: SeenNode): void {
     const dialed = formatAddress(address);
     const isListed = this.#options.addresses.includes(address);
+    this.#forgetOldAddresses(dialed, state);
     if (state.address === dialed && !this.#indirect.has(dialed)) return;
     if (isListed)
       this.#indirect.set(dialed, (this.#indirect.get(dialed) ?? new Set<string>()).add(state.address));
     this.#remember(state.address, state.nonce);
+  }
+
+  /** A node may choose another address after its first answer, or at a restart. Its entry in `join` is no load balancer for that. */
+  #forgetOldAddresses(dialed: string, { address, nonce }: BootstrapState): void {
+    const former = [...this.#known].flatMap(([text, each]) =>
+      each === nonce && text !== address ? text : [],
+    );
+    for (const text of former) {
+      this.#known.delete(text);
+      for (const behind of this.#indirect.values()) behind.delete(text);
+    }
+    const behind = address === dialed ? this.#indirect.get(dialed) : undefined;
+    for (const text of behind ?? []) if (!this.#known.has(text)) behind?.delete(text);
   }
 
   #remember(address: string, nonce: string): void {
@@ -184,7 +197,10 @@ export class BootstrapSurvey {
       ({ state }) => state.nonce !== self.nonce && state.clusterName === self.clusterName && !state.member,
     );
     let open = others.length;
-    if (this.#known.size === 0 || open === 0) return done(found);
+    const { addresses, config } = this.#options;
+    // With one entry for all nodes, the node there hears of the others only from them.
+    const isOnlyEntry = addresses.length === 1 && config.get("bootstrap-expect") > 1;
+    if ((this.#known.size === 0 && !isOnlyEntry) || open === 0) return done(found);
     for (const { address } of others)
       this.#options.call(address, ["RAFT.BOOTSTRAP", "MEET", self.address, self.nonce], (answer) => {
         const texts = textsOf(answer.kind === "reply" ? answer.value : null);
@@ -220,8 +236,4 @@ export class BootstrapSurvey {
 
 function countAt(address: Address, samples: readonly SeenNode[]): number {
   return samples.filter((each) => each.address === address).length;
-}
-
-function textsOf(value: ReplyValue | null): readonly string[] {
-  return value?.kind === "array" ? value.items.map((item) => (item.kind === "bulk" ? item.text : "")) : [];
 }

@@ -18,6 +18,7 @@ import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { replyOf } from "../requests/node-call.ts";
+import type { AddressChoice } from "./address-choice.ts";
 import type { BootstrapState } from "./bootstrap-state.ts";
 import { BootstrapSurvey, type SeenNode } from "./bootstrap-survey.ts";
 import type { Network } from "../../peer/connection.ts";
@@ -36,6 +37,8 @@ export interface BootstrapOptions {
   /** Nodes that must see each other before one founds; 0 joins only. */
   readonly expect: number;
   readonly self: () => BootstrapState;
+  /** Decides the address in `self`. */
+  readonly choice: Pick<AddressChoice, "answered" | "findAmong">;
   /** Stores a promise, durably on return. */
   readonly storePromise: (founder: string) => void;
   /** Gets the clocks of the nodes that have voted, as `ClockReadings.offsetsMs`. */
@@ -93,7 +96,8 @@ export class Bootstrap {
   }
 
   #round(): void {
-    this.survey.run((found) => this.#decide(found));
+    const { addresses, choice } = this.#options;
+    choice.findAmong(addresses, () => this.#stopped || this.survey.run((found) => this.#decide(found)));
   }
 
   #decide(found: readonly SeenNode[]): void {
@@ -133,7 +137,7 @@ export class Bootstrap {
     if (2 * witnessCount > states.length + 1)
       return this.#wait("most of the reachable nodes are witnesses; start more data nodes");
     const [lowest] = states
-      .filter(({ isWitness }) => isWitness !== true)
+      .filter((state) => state.isWitness !== true && !hasVotedForHigher(state))
       .map(({ address }) => address)
       .toSorted();
     if (lowest === self.address) return this.#wait("another node announces this node's address");
@@ -215,8 +219,10 @@ export class Bootstrap {
     const { network, clock, credentials } = this.#options;
     const { host, port } = address;
     const timeoutMs = callTimeoutMsOf(this.#options.config);
-    callRemote({ network, clock, credentials, args, host, port, timeoutMs }, (answer) => {
-      if (!this.#stopped) done(answer);
+    callRemote({ network, clock, credentials, args, host, port, timeoutMs }, (answer, route) => {
+      if (this.#stopped) return;
+      this.#options.choice.answered(address, route);
+      done(answer);
     });
   }
 
@@ -229,6 +235,11 @@ export class Bootstrap {
   #again(): void {
     if (!this.#stopped) this.#timer = this.#options.clock.after(roundPauseMs, () => this.#round());
   }
+}
+
+/** Such a node has chosen a lower address since its vote. The vote stands, so it is no candidate. */
+function hasVotedForHigher({ address, promisedTo }: BootstrapState): boolean {
+  return promisedTo > address;
 }
 
 /** Whether a node will never found: it has promised to join one with a lower address. */

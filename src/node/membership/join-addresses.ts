@@ -19,16 +19,31 @@ export function findSharedNames(
   timeoutMs: number,
   done: (names: readonly SharedName[]) => void,
 ): void {
-  const names = addresses.filter(({ host }) => !isIpAddress(host));
-  if (network.resolve === undefined || names.length === 0) return done([]);
-  const found: SharedName[] = [];
-  for (const name of names)
-    network.resolve(name.host, timeoutMs, (hosts) => {
-      const all = [...new Set(hosts)].map((host) => ({ host, port: name.port }));
+  resolveAll(network, addresses, timeoutMs, (resolved) => {
+    const names = resolved.map((all, at) => {
       const families = [false, true].map((isV6) => all.filter(({ host }) => host.includes(":") === isV6));
-      found.push({ name, families: families.filter(({ length }) => length > 1) });
-      if (found.length === names.length) done(found.filter((each) => each.families.length > 0));
+      return { name: addresses[at]!, families: families.filter(({ length }) => length > 1) };
     });
+    done(names.filter(({ families }) => families.length > 0));
+  });
+}
+
+/** `done` gets the IP addresses of each of `addresses`, in their order. It is called before this returns if none is a name. */
+export function resolveAll(
+  network: Network,
+  addresses: readonly Address[],
+  timeoutMs: number,
+  done: (resolved: readonly (readonly Address[])[]) => void,
+): void {
+  const resolved = addresses.map((address) => [address]);
+  let openCount = addresses.filter(({ host }) => !isIpAddress(host)).length;
+  if (network.resolve === undefined || openCount === 0) return done(resolved);
+  for (const [at, { host: name, port }] of addresses.entries())
+    if (!isIpAddress(name))
+      network.resolve(name, timeoutMs, (hosts) => {
+        resolved[at] = [...new Set(hosts)].map((host) => ({ host, port }));
+        if (--openCount === 0) done(resolved);
+      });
 }
 
 /** The addresses of those names. */

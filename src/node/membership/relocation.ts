@@ -1,8 +1,9 @@
 // A member that is reached at another address than before keeps its id, its vote and its data: it has the cluster list it
 // at the new one.
 //
-// At each start it compares where it is reached now (advertised-address.ts) with where the configuration lists it. When
-// they differ it asks for one change of membership (`RAFT.NODE MOVE`), as a client of every node that it knows of, until
+// At each start, and when it has found a better address (reachability.ts), it compares where it is reached now (advertised-address.ts)
+// with where the configuration lists it.
+// When they differ it asks for one change of membership (`RAFT.NODE MOVE`), as a client of every node that it knows of, until
 // the configuration says so; a leader makes the change itself. Meanwhile links are made all the same: its hello says where
 // it is, and the others try that address too (peer/outgoing-link.ts).
 //
@@ -27,6 +28,9 @@ import { Joiner } from "./join.ts";
 
 /** Where a node is reached now that was reached at `before`; null for one that belongs to no cluster yet. */
 export type Advertised = (before: Address | null) => Address;
+
+/** The hosts that a node may announce in place of that one. Left out where a machine has one address. */
+export type AnnounceableHosts = () => readonly string[];
 
 /** The member that may have moved. */
 export interface MovedMember extends Onlooker {
@@ -63,6 +67,9 @@ export class Relocation {
   /** What each said last. */
   readonly #reasons = new Map<string, string>();
   #stopped = false;
+  /** Takes the place of the host that the options and the machine give. */
+  #foundHost: string | null = null;
+  #announced: Address | null = null;
 
   constructor(options: RelocationOptions) {
     this.#options = options;
@@ -76,8 +83,29 @@ export class Relocation {
 
   /** Where this node is reached now; null when it is no member any more. */
   get address(): Address | null {
-    const listed = this.#listed;
-    return listed === null ? null : this.#options.advertised(listed);
+    return this.#listed === null ? null : (this.#announced ??= this.#addressAfter(this.#listed));
+  }
+
+  /** The cluster does not list this node's address yet. */
+  get isMoving(): boolean {
+    return this.#wanted !== "";
+  }
+
+  /** `moveTo` has been called. */
+  get hasMoved(): boolean {
+    return this.#foundHost !== null;
+  }
+
+  /** Announces `host` from now on. */
+  moveTo(host: string): void {
+    this.#foundHost = host;
+    this.look();
+    this.#options.member.transport.reopenLinks("this node announces a new address");
+  }
+
+  #addressAfter(listed: Address): Address {
+    const address = this.#options.advertised(listed);
+    return this.#foundHost === null ? address : { ...address, host: this.#foundHost };
   }
 
   /** The address that this node announces, if the cluster has kept another member listed there; otherwise null. */
@@ -95,8 +123,9 @@ export class Relocation {
   look(): void {
     const listed = this.#listed;
     if (this.#stopped || listed === null) return;
-    const { advertised, links, logger, clock } = this.#options;
-    const address = advertised(listed);
+    const { links, logger, clock } = this.#options;
+    const address = this.#addressAfter(listed);
+    this.#announced = address;
     const before = this.#wanted;
     const wanted = formatAddress(address);
     links.advertisedAddress = wanted;
@@ -134,10 +163,10 @@ export class Relocation {
   }
 
   #ask(): void {
-    const { member, config, advertised } = this.#options;
+    const { member, config } = this.#options;
     const listed = this.#listed;
     if (listed === null) return;
-    const self = advertised(listed);
+    const self = this.#addressAfter(listed);
     if (member.raft.role === "leader") {
       member.administration.moveNode(member.id, self, (result) => {
         if ("error" in result) this.#note("this node", result.error);

@@ -12,7 +12,7 @@ import type { Done } from "../../engine/requests/request.ts";
 import type { MemberSource } from "./member-source.ts";
 
 type Source = MemberSource<
-  "administration" | "id" | "leader" | "level" | "members" | "raft" | "transport" | "voterCount"
+  "administration" | "id" | "joinCheck" | "leader" | "level" | "members" | "raft" | "transport" | "voterCount"
 > &
   Pick<NodeLife, "leave">;
 
@@ -54,6 +54,19 @@ export class NodeMembership implements MembershipPort {
     const error = this.#leaderError();
     if (error === null) return member.administration.addNode(newcomer, done);
     done({ error: error === errors.clusterDown ? (noMajority(member) ?? error) : error });
+  }
+
+  admitNode(address: Address, done: Done): void {
+    const member = this.#source.wakeMember();
+    if (this.#leaderError() !== null || member.members.some((each) => isSameAddress(each, address)))
+      return done(null);
+    member.joinCheck.admit(address, (error) =>
+      done(this.#source.member === member ? (error ?? this.#leaderError()) : errors.clusterDown),
+    );
+  }
+
+  checkNode(address: Address, done: Done): void {
+    this.#source.wakeMember().joinCheck.checkOwn(address, done);
   }
 
   moveNode(

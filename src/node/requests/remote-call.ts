@@ -3,7 +3,13 @@
 import { toolClientName } from "../../base/tool-client-name.ts";
 import type { Address } from "../../config/option.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { type NoReply, type RemoteAnswer, RespClient, type RespClientOptions } from "./resp-client.ts";
+import {
+  type NoReply,
+  type RemoteAnswer,
+  RespClient,
+  type RespClientOptions,
+  type Route,
+} from "./resp-client.ts";
 import type { SentElsewhere } from "../../engine/ports/calls-port.ts";
 
 export interface RemoteCall extends RespClientOptions {
@@ -21,13 +27,17 @@ export interface RemotePipeline {
 
 const portMax = 65_535;
 
-/** Sends one command to a node; `done` is called exactly once. */
-export function callRemote(call: RemoteCall, done: (answer: RemoteAnswer) => void): void {
+/** Sends one command to a node; `done` is called exactly once, with a route only if the command was answered. */
+export function callRemote(
+  call: RemoteCall,
+  done: (answer: RemoteAnswer, route: Route | null) => void,
+): void {
   const listsAddresses = call.args[0] === "CLUSTER" && call.args[1] === "SHARDS";
   const client = new RespClient(listsAddresses ? { ...call, clientName: toolClientName } : call);
   client.send(call.args, call.timeoutMs, (answer) => {
+    const { route } = client;
     client.close();
-    done(answer);
+    done(answer, route);
   });
 }
 

@@ -38,6 +38,12 @@ export interface NoReply {
 
 export type RemoteAnswer = { readonly kind: "reply"; readonly value: ReplyValue } | NoReply;
 
+/** The IP addresses at the two ends of a connection. */
+export interface Route {
+  readonly localHost: string;
+  readonly remoteHost: string;
+}
+
 type Args = readonly string[];
 type Done = (answer: RemoteAnswer) => void;
 
@@ -70,6 +76,12 @@ export class RespClient {
 
   get isClosed(): boolean {
     return this.#finalAnswer !== null;
+  }
+
+  /** Null unless the connection is open. */
+  get route(): Route | null {
+    const localHost = this.isClosed ? undefined : this.#connection?.localAddress;
+    return localHost === undefined ? null : { localHost, remoteHost: this.#connection!.remoteAddress };
   }
 
   /** Whether the socket has taken all commands completely. */

@@ -39,6 +39,10 @@ export class SocketConnection implements Connection {
     keepAlive(socket, keepAliveSeconds);
   }
 
+  get localAddress(): string | undefined {
+    return this.#socket.localAddress;
+  }
+
   /** Undefined for an encrypted socket, to which no other thread may write. */
   get fd(): number | undefined {
     return this.isEncrypted ? undefined : this.#socket.fd;

@@ -142,6 +142,10 @@ function agreementFields({ agreement }: RaftStatus): readonly Field[] {
   ];
   if (agreement.takenAddress !== null) fields.push(["raft_taken_address", agreement.takenAddress]);
   if (agreement.awaitedVoterCount > 0) fields.push(["raft_expected_voters", agreement.awaitedVoterCount]);
+  if (agreement.joinRefusal !== null)
+    fields.push(["raft_refused_join", agreement.joinRefusal.replace(/[^ -~]/g, "?")]);
+  if (agreement.unreachedAddress !== null)
+    fields.push(["raft_announced_address", formatAddress(agreement.unreachedAddress)]);
   if (missingIndex > 0) fields.push(["raft_missing_index", missingIndex]);
   if (lost !== null) {
     const counts = `commands=${lost.commandCount},from_index=${lost.firstIndex}`;

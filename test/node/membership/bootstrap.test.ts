@@ -32,6 +32,7 @@ class Looking {
       addresses: hosts.map((host) => ({ host, port: 6379 })),
       expect: expected,
       self: () => this.state,
+      choice: { answered: () => undefined, findAmong: (_, done) => done() },
       storePromise: (founder) => {
         this.state = { ...this.state, promisedTo: founder };
       },
@@ -180,6 +181,27 @@ describe("Bootstrap", () => {
     looking.world.run(50);
     expect(looking.promisesAsked).toContain("n3: RAFT.BOOTSTRAP PROMISE n1:6379 n2:6379");
   });
+
+  test("does not wait for a node that has chosen a lower address after its vote", () => {
+    const looking = new Looking("n2:6379", 3, ["n1", "n3"], "n2:6379");
+    looking.node("n1", { promisedTo: "n2:6379" });
+    looking.node("n3");
+    looking.world.run(50);
+    expect(looking.events).toEqual(["founds"]);
+  });
+
+  test.each(["before", "nonce of n2:6379"])(
+    "counts a node that has announced another address at first, with the nonce %s",
+    (nonce) => {
+      const looking = new Looking("n1:6379", 3, ["n2", "n3"]);
+      looking.node("n2", { address: "n9:6379", nonce });
+      looking.world.run(100);
+      looking.node("n2");
+      looking.node("n3");
+      looking.world.run(10_000);
+      expect(looking.events).toEqual(["founds"]);
+    },
+  );
 
   test("is over after stop()", () => {
     const looking = new Looking("n1:6379", 1, []);

@@ -13,6 +13,7 @@ import type { Connection, Dial, DialHandlers, Network } from "../../../src/peer/
 import { frameType } from "../../../src/peer/frame.ts";
 import { Trace } from "./trace.ts";
 import { type EndHandlers, VirtualEnd } from "./virtual-stream.ts";
+import { VirtualCards } from "./virtual-cards.ts";
 import { VirtualClock, type Timed, type VirtualTime } from "./virtual-time.ts";
 
 /** A process on a machine, as the network sees it. */
@@ -114,6 +115,7 @@ export class VirtualNetwork {
   readonly balancers = new Map<string, (caller: string) => string>();
   /** Names with several addresses. A connection to the name reaches the first of them that is on. */
   readonly sharedNames = new Map<string, readonly string[]>();
+  readonly cards = new VirtualCards();
   duplicates = 0;
   /** All that was lost so far is there by then. */
   lostUntilMs = 0;
@@ -235,6 +237,11 @@ export class VirtualNetwork {
     return this.#deserted.has(address) ? "" : address;
   }
 
+  /** The same for a connection from the machine called `caller`. */
+  reachedFrom(caller: string, address: string): string {
+    return this.cards.machineAt(address, caller) ?? this.machineAt(address);
+  }
+
   switchOn(host: string): void {
     this.#up.add(host);
   }
@@ -257,13 +264,23 @@ export class VirtualNetwork {
   of(station: Station): Network {
     return {
       // Clients of a test call machines by their names.
-      connect: (address, _port, timeoutMs, handlers) =>
-        this.#dial(
-          station,
-          station.isClient ? address : this.machineAt(this.#behind(address, station)),
-          timeoutMs,
-          handlers,
-        ),
+      connect: (address, _port, timeoutMs, handlers) => {
+        const target = station.isClient
+          ? address
+          : this.reachedFrom(station.name, this.#behind(address, station));
+        const localAddress = this.cards.sourceFor(address, station.name);
+        if (localAddress === undefined) return this.#dial(station, target, timeoutMs, handlers);
+        return this.#dial(station, target, timeoutMs, {
+          ...{ resolved: () => handlers.resolved(), failed: (reason) => handlers.failed(reason) },
+          ...{
+            data: (chunk) => handlers.data(chunk),
+            drain: () => handlers.drain(),
+            closed: () => handlers.closed(),
+          },
+          connected: (connection) =>
+            handlers.connected({ ...connection, localAddress, remoteAddress: address }),
+        });
+      },
       ...(this.sharedNames.size > 0 && {
         resolve: (name, _timeoutMs, done) =>
           void new VirtualClock(this.time, station).after(1, () =>

@@ -17,7 +17,8 @@ import type { Server } from "../../../src/server/server.ts";
 import { CommandFailure } from "../../../src/node/replica/command-failure.ts";
 import type { Siblings } from "../../../src/node/coordination/member.ts";
 import type { ApplyMarkerStore } from "../../../src/storage/notes/apply-marker.ts";
-import { ServingNode } from "../../../src/serving-node.ts";
+import { advertisedAddress, announceableHosts } from "../../../src/node/membership/advertised-address.ts";
+import { ServingNode, type ServingNodeOptions } from "../../../src/serving-node.ts";
 import { DiskError } from "../../../src/storage/disk/disk.ts";
 import { StorageError } from "../../../src/storage/errors.ts";
 import { type MemoryDisk, PowerCut } from "../../storage/memory-disk.ts";
@@ -151,7 +152,7 @@ export class VirtualProcess implements Station {
       siblings: options.siblings && siblingsAt(options.siblings),
       archive: store?.archiveFor(this),
       ...virtualHost,
-      advertised: () => this.config.get("addr") ?? { host: network.addressOf(name), port: virtualPort },
+      ...addressesOf(this.config, options),
       events: {
         changed: () => undefined,
         left: () => this.#exit(() => events.ended(true)),
@@ -309,6 +310,21 @@ export function adopt(server: Server, end: VirtualEnd): EndHandlers {
     drain: () => client.connection.drained(),
     ended: () => client.connection.inputEnded(),
     closed: () => client.connection.socketClosed(),
+  };
+}
+
+/** A machine without cards has one address, which is its name unless it has moved. */
+function addressesOf(
+  config: Config,
+  { name, network }: ProcessOptions,
+): Pick<ServingNodeOptions, "advertised" | "announceableHosts"> {
+  const cards = network.cards.addresses.get(name);
+  if (cards === undefined)
+    return { advertised: () => config.get("addr") ?? { host: network.addressOf(name), port: virtualPort } };
+  const machine = { own: () => cards.map((address) => ({ address, isInternal: false })) };
+  return {
+    advertised: (before) => advertisedAddress(config, virtualPort, before, machine),
+    announceableHosts: () => announceableHosts(config, machine),
   };
 }
 

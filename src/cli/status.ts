@@ -184,7 +184,7 @@ function nodeStatus(
     problem:
       fields.get("raft_halted") === "yes"
         ? `halted at a ${fields.get("raft_halted_position") === "0" ? "value" : "command"}: see vlot doctor`
-        : (problem ?? ownProblemsIn(fields)),
+        : (problem ?? ownProblemsIn(fields) ?? addressProblemOf(report, listed)),
   };
 }
 
@@ -197,6 +197,17 @@ function ownProblemsIn(fields: NodeReport["fields"]): string | null {
     texts.push("refuses new data for lack of disk space");
   if (Number(fields.get("tier_corrupt_keys")) > 0) texts.push("has corrupt values");
   return texts.length === 0 ? null : `${texts.join(", and ")}: see vlot doctor`;
+}
+
+/** Clients of the other nodes fail if those cannot reach the leader. */
+function addressProblemOf(report: NodeReport, listed: readonly NamedMember[]): string | null {
+  if (report.fields.get("raft_role") !== "leader") return null;
+  const own = listed.find(
+    ({ id, isNeverReached }) => isNeverReached && id === numberOf(report, "raft_node_id"),
+  );
+  return own === undefined
+    ? null
+    : `is not reached at ${formatAddress(own.address)} by all nodes: see vlot doctor`;
 }
 
 function numberOf(report: NodeReport, field: string): number | null {

@@ -1,8 +1,10 @@
 // `vlot wait`: for scripts that go on when the cluster is ready.
 
 import type { Environment } from "../base/environment.ts";
+import { isLoopbackHost } from "../base/ip-address.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { membersIn, type NamedMember } from "../health/member-roles.ts";
 import { optionsIn } from "../health/reply-values.ts";
 import type { ShardPlace } from "../health/shard-places.ts";
 import type { Credentials } from "../peer/hello.ts";
@@ -10,6 +12,7 @@ import { redirectionOf } from "../node/membership/join.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import { formatSlots, countOfSlots, slotCount } from "../shard-state/slots.ts";
 import { askNode, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
+import { isEncrypting } from "./encryption.ts";
 import { numberFlag } from "./flags.ts";
 import { polledCluster, startAddress } from "./polled-cluster.ts";
 import { Retries } from "./retries.ts";
@@ -56,11 +59,17 @@ async function problemOf(report: NodeReport, login: Credentials | null): Promise
   if (problem !== null) return problem;
   const joinStatus = fields.get("raft_join_status");
   if (joinStatus !== undefined) return `the node waits to join a cluster: ${printable(joinStatus)}`;
+  const expected = fields.get("raft_expected_voters");
+  if (expected !== undefined)
+    return `${fields.get("raft_num_voting_nodes")} of the ${expected} nodes of bootstrap-expect have joined: see vlot doctor`;
   const awaited = fields.get("raft_awaited_nodes");
   if (awaited !== undefined)
     return `the cluster waits for the data node ${awaited.replaceAll(",", " or ")}: see vlot doctor`;
   const leaderId = Number(fields.get("raft_leader_id") ?? -1);
   if (!(leaderId > 0)) return `the node is ${fields.get("raft_state") ?? "silent"} and knows no leader`;
+  if (fields.get("raft_num_nodes") === "0") return "the node has not received the membership yet";
+  const unreached = await addressProblemOf(report, (member) => reportOf(member, login));
+  if (unreached !== null) return `${unreached}: see vlot doctor`;
   const answer = await askNode(address, login, question);
   const leader = answer.kind === "error" ? redirectionOf(answer.text) : null;
   if (leader === null) return problemIn(answer);
@@ -68,6 +77,31 @@ async function problemOf(report: NodeReport, login: Credentials | null): Promise
   // Behind a tunnel the nodes may reach each other where nobody else does.
   const isElsewhere = atLeader.kind === "unreachable" && !atLeader.isConnected && isLinked(report, leaderId);
   return isElsewhere ? null : problemIn(atLeader);
+}
+
+/** Whether a wrong address keeps the node from its leader, or a leader from all other machines; null if none does. */
+export async function addressProblemOf(
+  { fields }: NodeReport,
+  ask: (member: Address) => Promise<NodeReport>,
+): Promise<string | null> {
+  const leaderId = Number(fields.get("raft_leader_id"));
+  const members = membersIn(fields, isEncrypting());
+  const isUnreachedLeader = ({ id, isNeverReached }: NamedMember): boolean =>
+    id === leaderId && isNeverReached;
+  // The node's redirection may lead to another node, or to itself.
+  if (members.some(isUnreachedLeader)) return "the node does not reach its leader";
+  if (fields.get("raft_role") !== "leader") return null;
+  const learners = members.filter(({ kind }) => !kind.isVoter && !kind.isNonVoting);
+  const isAlone = fields.get("raft_num_voting_nodes") === "1" && learners.length > 0;
+  if (isAlone && learners.every(({ isNeverReached }) => isNeverReached))
+    return "the node is the only voter, and has reached none of the nodes that have joined";
+  // A node does not report the address at which it is listed.
+  const remote = members.find((member) => member.isLinked && !isLoopbackHost(member.address.host));
+  if (remote === undefined) return null;
+  const own = membersIn((await ask(remote.address)).fields, false).find(isUnreachedLeader);
+  return own !== undefined && isLoopbackHost(own.address.host)
+    ? `the node announces ${formatAddress(own.address)}, at which other machines do not reach it`
+    : null;
 }
 
 function problemIn(answer: ReplyValue | Unanswered): string | null {

@@ -37,7 +37,7 @@ export function agreementFindings(
 function explained(problem: string, subject: Subject): readonly Finding[] {
   const { node, nodes } = subject;
   // These have findings of their own.
-  if (["two-clusters", "other-history", "time-ahead"].includes(problem)) return [];
+  if (["two-clusters", "other-history", "time-ahead", "bootstrapping"].includes(problem)) return [];
   if (problem === "diverged") return [diverged(subject)];
   if (problem === "stalled") return stalled(subject);
   if (problem === "address-taken") return [addressTaken(subject)];

@@ -1,6 +1,7 @@
 // What is wrong with a cluster, or soon will be, and what to do about it. Each finding is a sentence that an operator on call can
 // understand at once. A rule examines one moment, and relies on what the nodes report about themselves.
 
+import { missingNodes, unreachedMembers } from "./address-rules.ts";
 import { archiveProblems } from "./archive-rules.ts";
 import { awaitedAmong, copyProblems } from "./copy-rules.ts";
 import {
@@ -34,9 +35,16 @@ import { agreementFindings } from "./agreement-rules.ts";
 export function findingsIn(nodes: readonly NodeView[], answers: readonly NodeAnswer[]): readonly Finding[] {
   const access = accessProblem(nodes);
   if (access !== null) return [access];
+  const unreached = unreachedMembers(answers);
+  // These rules would show the same fault without its cause.
+  const explained: readonly ClusterRule[] = unreached.some(({ severity }) => severity === "down")
+    ? [leaderMissing, cutLinks]
+    : [];
   return worstFirst([
+    ...unreached,
+    ...missingNodes(answers),
     ...agreementFindings(nodes, answers),
-    ...clusterRules.flatMap((rule) => rule(nodes)),
+    ...clusterRules.flatMap((rule) => (explained.includes(rule) ? [] : rule(nodes))),
     ...nodeRules(nodes, answers),
     ...keptFolders(answers),
     ...selfRedirects(answers),

@@ -4,7 +4,7 @@ import type { Finding } from "./finding.ts";
 import type { NodeView } from "./node-view.ts";
 
 /** A node that has just started is still opening its links. */
-const uptimeSecondsMin = 3;
+export const uptimeSecondsMin = 3;
 
 /** Whether a node that does not answer this tool runs all the same: another member has a link to it. */
 export function isReachedByOthers({ id, isAway }: NodeView, nodes: readonly NodeView[]): boolean {

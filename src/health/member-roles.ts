@@ -22,6 +22,8 @@ export interface NamedMember {
   readonly kind: MemberKind;
   /** The node that lists it has a link to it. */
   readonly isLinked: boolean;
+  /** That node has tried since its start, and has never had one. */
+  readonly isNeverReached: boolean;
 }
 
 /** Returns "" for a missing field of INFO. */
@@ -88,6 +90,7 @@ export function membersIn(fields: InfoFields, isEncrypted: boolean): readonly Na
         id: Number(parts.get("id")),
         kind,
         isLinked: parts.get("state") === "connected",
+        isNeverReached: parts.get("conn_oks") === "0" && Number(parts.get("conn_errors")) > 0,
       },
     ];
   });

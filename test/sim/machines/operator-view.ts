@@ -1,6 +1,7 @@
 // What an operator sees of a virtual world: the findings of `vlot doctor`, the verdict of `vlot status`, and /readyz.
 
 import { isHealthy, nodeStatuses } from "../../../src/cli/status.ts";
+import { addressProblemOf } from "../../../src/cli/wait.ts";
 import { otherAddresses } from "../../../src/cli/ask-node.ts";
 import { ClusterPoller } from "../../../src/health/cluster-poller.ts";
 import { infoFields } from "../../../src/health/reply-values.ts";
@@ -14,8 +15,9 @@ const unrelated = /voters|leaders within an hour|to sync the log|Writes wait for
 /** As long as the subcommands wait for a node. */
 const timeoutMs = 2000;
 
-function ask(world, { host }, args) {
-  const name = world.network.machineAt(host);
+/** The operator is logged in on `machine`. */
+function ask(world, machine, { host }, args) {
+  const name = world.network.reachedFrom(machine.name, host);
   const stillForMs = world.machines.find((each) => each.name === name)?.process?.stillForMs ?? 0;
   return (
     (name === "" || stillForMs > timeoutMs ? null : world.tryCall(name, args)) ?? {
@@ -33,7 +35,7 @@ function addressOf(world, machine) {
 export async function doctor(world, machine) {
   const poller = new ClusterPoller({
     start: addressOf(world, machine),
-    ask: (address, args) => Promise.resolve(ask(world, address, args)),
+    ask: (address, args) => Promise.resolve(ask(world, machine, address, args)),
     clock: { monotonicMs: () => world.time.nowMs, wallMs: () => worldStartMs + world.time.nowMs },
     isEncrypted: false,
     readsSettings: false,
@@ -42,15 +44,19 @@ export async function doctor(world, machine) {
   return findings.filter(({ severity, text }) => severity !== "hint" && !unrelated.test(text));
 }
 
+function reportFrom(world, machine, address) {
+  const reply = ask(world, machine, address, ["INFO", "raft", "tier"]);
+  return { address, problem: reply.kind === "unreachable" ? reply.reason : null, fields: infoFields(reply) };
+}
+
+/** Why `vlot wait` fails because of an address; null if it does not. */
+export function waitProblem(world, machine) {
+  const reportOf = (address) => reportFrom(world, machine, address);
+  return addressProblemOf(reportOf(addressOf(world, machine)), async (address) => reportOf(address));
+}
+
 export function isStatusHealthy(world, machine) {
-  const reportOf = (address) => {
-    const reply = ask(world, address, ["INFO", "raft", "tier"]);
-    return {
-      address,
-      problem: reply.kind === "unreachable" ? reply.reason : null,
-      fields: infoFields(reply),
-    };
-  };
+  const reportOf = (address) => reportFrom(world, machine, address);
   const start = reportOf(addressOf(world, machine));
   return isHealthy(nodeStatuses([start, ...otherAddresses(start).map(reportOf)]));
 }

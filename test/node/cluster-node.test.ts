@@ -24,8 +24,6 @@ function formed(seed: number): VirtualWorld {
 describe("ClusterNode", () => {
   test("shows all members, the leader first, and itself", () => {
     const world = formed(1);
-    // A link to the newest member is opened again after a pause, if the first attempt came too early.
-    world.run(100);
     for (const { name, process } of world.machines) {
       const views = process?.node.slots() ?? [];
       expect(views.map(({ leader }) => leader)).toEqual([true, false, false]);

@@ -10,6 +10,7 @@
 //
 // `TRACE=1` prints what the nodes log, with the virtual time.
 
+import { JoinCheck } from "../../../src/node/membership/join-check.ts";
 import { assert } from "../../../src/base/assert.ts";
 import type { Logger } from "../../../src/base/logger.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
@@ -163,7 +164,9 @@ export class VirtualWorld {
     if (this.machine(first).process?.node.clusterId === "")
       this.expectCall(first, ["RAFT.CLUSTER", "INIT"], /^OK /);
     for (const { name } of this.machines.slice(1)) {
-      this.expectCall(name, ["RAFT.CLUSTER", "JOIN", `${first}:${virtualPort}`], /^OK$/);
+      withoutJoinCheck(() =>
+        this.expectCall(name, ["RAFT.CLUSTER", "JOIN", `${first}:${virtualPort}`], /^OK$/),
+      );
     }
     this.settle();
   }
@@ -286,4 +289,18 @@ function rests(machines: readonly VirtualMachine[]): boolean {
     if (status === undefined || !members.includes(status.nodeId)) return true;
     return status.log.lastAppliedIndex === lastAppliedIndex && status.leaderId === leader.nodeId;
   });
+}
+
+/**
+ * The calls of the address check would change the timing of all that follows, for which cases have chosen their seeds. Nodes that join
+ * later, or by their options, are checked.
+ */
+function withoutJoinCheck(join: () => void): void {
+  const { admit } = JoinCheck.prototype;
+  JoinCheck.prototype.admit = (_, done) => done(null);
+  try {
+    join();
+  } finally {
+    JoinCheck.prototype.admit = admit;
+  }
 }

@@ -5,6 +5,7 @@ import type { Mutant } from "./mutant.ts";
 const bugs: readonly Omit<Mutant, "histories">[] = [
   {
     name: "copy-takes-address",
+    likelySeed: 3,
     summary: "a node at a new address is taken for the member, although that still answers",
     edits: [
       {
@@ -32,6 +33,7 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
   {
     name: "history-not-compared",
+    likelySeed: 61,
     summary: "a node follows a leader that lacks its committed entries",
     edits: [
       {
@@ -65,6 +67,7 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
   {
     name: "future-time-looks-healthy",
+    likelySeed: 4,
     summary: "a cluster whose time is a year ahead is ready",
     edits: [
       { file: "node/agreement/agreement-status.ts", find: "timeAheadMs > wrongTimeMs", replace: "false" },
@@ -76,6 +79,7 @@ export const machines: readonly Mutant[] = [
   ...bugs.map((bug) => Object.assign(bug, { histories: "machines" as const })),
   {
     name: "former-member-bootstraps",
+    likelySeed: 4,
     summary: "a node with init that was replaced and restarted bootstraps a second, empty cluster",
     histories: "memberLiveness",
     edits: [

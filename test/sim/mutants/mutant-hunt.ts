@@ -63,17 +63,28 @@ export async function huntMutants({ seeds, jobs, names, print }: HuntOptions): P
   return missed;
 }
 
+async function hunt(mutant: Mutant, seeds: number, jobs: number): Promise<Catch> {
+  const { likelySeed } = mutant;
+  const likely = likelySeed === undefined ? null : await huntAmong(mutant, likelySeed, likelySeed, 1);
+  return likely?.found ? likely : huntAmong(mutant, 1, seeds, jobs);
+}
+
 /** Seeds that fail without the bug as well prove nothing. */
-async function hunt({ name, histories = "cluster" }: Mutant, seeds: number, jobs: number): Promise<Catch> {
+async function huntAmong(
+  { name, histories = "cluster" }: Mutant,
+  first: number,
+  last: number,
+  jobs: number,
+): Promise<Catch> {
   const started = performance.now();
-  let from = 1;
+  let from = first;
   let seedsRun = 0;
   for (;;) {
     const failures: SeedResult[] = [];
     let next = from;
     await runSeeds({
       from,
-      count: seeds + 1 - from,
+      count: last + 1 - from,
       jobs,
       minutesMax: Infinity,
       stopsAtFailure: true,

@@ -4,6 +4,7 @@ import { usageError } from "../config/config-error.ts";
 import { splitCommandLine } from "../config/flags.ts";
 import type { Address } from "../config/option.ts";
 import { parseAddress } from "../config/parse-value.ts";
+import { parseTime, timeUnitList } from "../config/time-value.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 
 export interface SubcommandFlags {
@@ -82,6 +83,16 @@ export function numberFlag(flag: string, text: string, min: number, max: number)
   const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= min && value <= max) return value;
   throw usageError(`--${flag} takes a whole number from ${min} to ${max}`, "BAD_VALUE");
+}
+
+/** A time such as `90` or `5m`, in seconds; throws ConfigError with the range otherwise. */
+export function secondsFlag(flag: string, text: string, min: number, max: number): number {
+  const seconds = Number(/^\d{1,16}$/.test(text) ? text : (parseTime(text, "s") ?? Number.NaN));
+  if (seconds >= min && seconds <= max) return seconds;
+  throw usageError(
+    `--${flag} takes a whole number of seconds from ${min} to ${max}, or such a time with the unit ${timeUnitList}`,
+    "BAD_VALUE",
+  );
 }
 
 /** `host:port`, `host`, `:port` or `port`; what is missing is taken from 127.0.0.1:6379. */

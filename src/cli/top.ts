@@ -6,7 +6,7 @@ import { roleText } from "../health/member-roles.ts";
 import type { NodeView } from "../health/node-view.ts";
 import { bytesText, durationText } from "../health/phrases.ts";
 import type { WholeView } from "../health/shards-poller.ts";
-import { numberFlag } from "./flags.ts";
+import { numberFlag, secondsFlag } from "./flags.ts";
 import { pause } from "./retries.ts";
 import { reachedCluster } from "./polled-cluster.ts";
 import { shardLines } from "./status.ts";
@@ -21,13 +21,13 @@ const showCursor = "\u001b[?25h";
 
 /** Updates the screen until Ctrl-C, or --count times. Without a terminal it prints one screen after the other. */
 export async function top(args: readonly string[], env: Environment): Promise<number> {
-  const own = { interval: "--interval 1", count: "--count n" };
+  const own = { interval: "--interval 1s", count: "--count n" };
   const about =
-    "Shows the status and load of all nodes, every --interval seconds, until Ctrl-C or --count updates.";
+    "Shows the status and load of all nodes, at each --interval, until Ctrl-C or --count updates.";
   const watched = await reachedCluster({ name: "top", flags: own, about, readsSettings: false }, args, env);
   if (watched === null) return 0;
   const { watch, flags } = watched;
-  const seconds = numberFlag("interval", flags.get("interval") ?? "1", 1, 3600);
+  const seconds = secondsFlag("interval", flags.get("interval") ?? "1", 1, 3600);
   const count = flags.has("count") ? numberFlag("count", flags.get("count") ?? "", 1, 999_999_999) : Infinity;
   const isTerminal = process.stdout.isTTY;
   const leave = (): never => {

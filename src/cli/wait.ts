@@ -13,13 +13,13 @@ import type { ReplyValue } from "../resp/reply-parser.ts";
 import { formatSlots, countOfSlots, slotCount } from "../shard-state/slots.ts";
 import { askNode, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
 import { isEncrypting } from "./encryption.ts";
-import { numberFlag } from "./flags.ts";
+import { numberFlag, secondsFlag } from "./flags.ts";
 import { polledCluster, startAddress } from "./polled-cluster.ts";
 import { Retries } from "./retries.ts";
 import { nameOfShard, ShardError, ShardSession } from "./shard/shard-session.ts";
 import { printable } from "./terminal.ts";
 
-const about = `Waits until the node's shard has a leader that accepts commands. Exits with status 1 when the timeout, in seconds, has passed.
+const about = `Waits until the node's shard has a leader that accepts commands. Exits with status 1 when the timeout has passed.
 
   --leader     names that condition, and is optional
   --slots      also wait until every shard has a leader and slots, all slots have an owner, and none is migrating
@@ -32,11 +32,11 @@ const question = ["SCRIPT", "EXISTS", ""];
 
 /** Waits until the node knows a leader, and that one serves; exit status 0 then, 1 when time is up. */
 export async function wait(args: readonly string[], env: Environment): Promise<number> {
-  const own = { leader: "--leader", slots: "--slots", shards: "--shards N", timeout: "--timeout 30" };
+  const own = { leader: "--leader", slots: "--slots", shards: "--shards N", timeout: "--timeout 30s" };
   const watched = polledCluster({ name: "wait", flags: own, about, readsSettings: false }, args, env);
   if (watched === null) return 0;
   const { address: given, flags, login } = watched;
-  const seconds = numberFlag("timeout", (flags.get("timeout") ?? "30").replace(/s$/, ""), 0, 86_400);
+  const seconds = secondsFlag("timeout", flags.get("timeout") ?? "30", 0, 86_400);
   const shardsMin = numberFlag("shards", flags.get("shards") ?? "1", 1, slotCount);
   const needsSlots = flags.has("slots") || flags.has("shards");
   for (const retries = new Retries(seconds * 1000, pauseMs); ;) {

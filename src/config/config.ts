@@ -351,7 +351,8 @@ export class Config {
     for (const [target, { name, text }] of given) {
       if (target instanceof Setting) {
         const parsed = parseValue(target.row, text, target.text);
-        if ("error" in parsed) return failure(nameInErrors(target.row, name), parsed.error);
+        if ("error" in parsed)
+          return failure(nameInErrors(target.row, name), parsed.redisError ?? parsed.error);
         changes.push(...withTwin({ setting: target, ...parsed }, this.#twinOf(target)));
       } else {
         if (target.kind === "ignored") ignored.push([target.name, text]);

@@ -2,6 +2,8 @@
 // variable, the line of the configuration file, CONFIG GET and SET, `--help` and the table in docs/configuration.md; nothing about
 // an option is said a second time. What an option means is known only where it is used.
 
+import type { TimeUnit } from "./time-value.ts";
+
 export const optionGroups = [
   "network",
   "security",
@@ -63,7 +65,10 @@ interface NumberRow extends RowBase {
   readonly type: "integer" | "memory";
   readonly min: number;
   readonly max: number | bigint;
-  readonly unit?: "ms" | "s";
+  /** The option is a time. A bare number counts this unit, and a value may name another one. */
+  readonly unit?: TimeUnit;
+  /** Redis has this time option too, so CONFIG SET refuses a value without a unit with Redis' text, which does not name the unit. */
+  readonly hasRedisErrors?: true;
   readonly multipleOf?: number;
   /** Redis takes more, which counts as `max`. */
   readonly isCapped?: true;

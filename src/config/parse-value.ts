@@ -14,8 +14,17 @@ import {
   intMax,
   type OptionRow,
 } from "./option.ts";
+import { parseTime, type TimeUnit, timeUnitList, timeUnitNames } from "./time-value.ts";
 
-export type Parsed = { readonly text: string; readonly value: AnyValue } | { readonly error: string };
+export type Parsed =
+  | { readonly text: string; readonly value: AnyValue }
+  | {
+      readonly error: string;
+      /** What CONFIG SET says in place of `error`, because Redis does. */
+      readonly redisError?: string;
+    };
+
+type NumberRow = Extract<OptionRow, { type: "integer" | "memory" }>;
 
 /** The port of an address in a list that names none. */
 const defaultPort = 6379;
@@ -38,7 +47,7 @@ export function parseValue(row: OptionRow, text: string, current: string): Parse
   switch (row.type) {
     case "integer":
     case "memory":
-      return parseNumber(row, text);
+      return row.unit === undefined ? parseNumber(row, text) : parseTimeOption(row, row.unit, text);
     case "memory-or-percent":
       return parseMemoryOrPercent(text);
     case "boolean":
@@ -76,7 +85,20 @@ export function parseMemory(text: string): bigint | null {
   return BigInt(digits) * unit;
 }
 
-function parseNumber(row: Extract<OptionRow, { type: "integer" | "memory" }>, text: string): Parsed {
+function parseTimeOption(row: NumberRow, unit: TimeUnit, text: string): Parsed {
+  const name = timeUnitNames[unit];
+  const count = parseTime(text, unit);
+  if (count === "fraction") return { error: `argument must be a whole number of ${name}` };
+  const parsed = parseNumber(row, count?.toString() ?? text);
+  if (!("error" in parsed)) return parsed;
+  const error =
+    count === null && parseInt64(text) === null
+      ? `argument must be a whole number of ${name}, or a time with the unit ${timeUnitList}`
+      : `argument must be between ${row.min} and ${row.max} inclusive, in ${name}`;
+  return count === null && row.hasRedisErrors === true ? { error, redisError: parsed.error } : { error };
+}
+
+function parseNumber(row: NumberRow, text: string): Parsed {
   const value = row.type === "memory" ? parseMemory(text) : parseInt64(text);
   if (value === null) {
     return {

@@ -87,6 +87,7 @@ export const tlsOptions = inGroup("encryption", [
   {
     name: "tls-session-cache-timeout",
     ...ranges.seconds,
+    hasRedisErrors: true,
     default: "300",
     help: "How long a TLS session can be resumed.",
   },

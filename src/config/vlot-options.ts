@@ -391,9 +391,11 @@ export const vlotOptions = [
       type: "integer",
       min: 0,
       max: Number.MAX_SAFE_INTEGER,
+      unit: "ms",
+      hasRedisErrors: true,
       default: "5000",
       scope: "cluster",
-      help: "Milliseconds that a search query without TIMEOUT may run, not counting its pauses for other work. 0 and values above 10000 mean 10000. In a transaction or script, at most 1000.",
+      help: "How long a search query without TIMEOUT may run, not counting its pauses for other work. 0 and values above 10000 mean 10000. In a transaction or script, at most 1000.",
     },
     {
       name: "tier-memory",

@@ -163,7 +163,7 @@ test("RAFT.CONFIG GET and SET, with RedisRaft's texts", async () => {
   expect(await ask("RAFT.CONFIG", "SET", "election-timeout", "1500")).toBe("OK");
   expect(await ask("CONFIG", "GET", "raft.election-timeout")).toEqual(["raft.election-timeout", "1500"]);
   expect(await ask("RAFT.CONFIG", "SET", "election-timeout", "0")).toBe(
-    "-ERR invalid 'election-timeout' value: argument must be between 1 and 2147483647 inclusive",
+    "-ERR invalid 'election-timeout' value: argument must be between 1 and 2147483647 inclusive, in milliseconds",
   );
   expect(await ask("RAFT.CONFIG", "SET", "nope", "1")).toBe("-ERR invalid parameter 'nope'");
   expect(await ask("RAFT.CONFIG", "SET", "dir", "/")).toBe("-ERR 'dir' only supported at load time");

@@ -61,12 +61,12 @@ const failures: readonly (readonly [what: string, args: readonly string[], error
   [
     "a number out of range",
     ["raft.election-timeout", "0"],
-    "ERR CONFIG SET failed (possibly related to argument 'raft.election-timeout') - argument must be between 1 and 2147483647 inclusive",
+    "ERR CONFIG SET failed (possibly related to argument 'raft.election-timeout') - argument must be between 1 and 2147483647 inclusive, in milliseconds",
   ],
   [
     "a number out of range under the bare name",
     ["ELECTION-timeout", "2147483648"],
-    "ERR CONFIG SET failed (possibly related to argument 'election-timeout') - argument must be between 1 and 2147483647 inclusive",
+    "ERR CONFIG SET failed (possibly related to argument 'election-timeout') - argument must be between 1 and 2147483647 inclusive, in milliseconds",
   ],
   [
     "a word for a boolean",

@@ -3,6 +3,8 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { Config } from "../../src/config/config.ts";
+import type { OptionRow } from "../../src/config/option.ts";
+import { findOption, options } from "../../src/config/options.ts";
 import { bulkOf, elementsOf } from "./comparison/reply-text.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import { withRedis } from "./targets/with-redis.ts";
@@ -113,6 +115,18 @@ withRedis(
       await server.close();
     });
 
+    test("CONFIG SET refuses a non-number for every time option with Redis' text", async () => {
+      const server = await SocketTarget.connect("redis-server", { path: redis().socketPath });
+      const theirs = await getOf(server, "*");
+      const shared = options.filter((row) => isTime(row) && theirs.includes(row.name));
+      expect(shared.length).toBeGreaterThan(5);
+      const sets = shared.flatMap(({ name }) => ["soon", "5x", "1.5", ""].map((value) => [name, value]));
+      expect(sets.map((args) => `-${new Config().set(args)}\r\n`)).toEqual(
+        await server.exchange(sets.map((args) => ["CONFIG", "SET", ...args])),
+      );
+      await server.close();
+    });
+
     test("CONFIG GET finds the same names", async () => {
       const config = new Config();
       const server = await SocketTarget.connect("redis-server", { path: redis().socketPath });
@@ -140,7 +154,14 @@ function everySet(): string[][] {
   // The system's limit on open files decides how many clients redis-server allows.
   const tooMany = (args: readonly string[]): boolean =>
     args.some((arg, at) => args[at - 1] === "maxclients" && Number(arg) > 10_000);
-  return sets.filter((args) => !tooMany(args));
+  // Only vlot takes times with a unit.
+  const hasUnit = (args: readonly string[]): boolean =>
+    args.some((arg, at) => arg === "2m" && isTime(findOption(args[at - 1] ?? "")));
+  return sets.filter((args) => !tooMany(args) && !hasUnit(args));
+}
+
+function isTime(row: OptionRow | undefined): boolean {
+  return row?.type === "integer" && row.unit !== undefined;
 }
 
 async function getOf(server: SocketTarget, pattern: string): Promise<string[]> {

@@ -13,7 +13,7 @@ import { offlineAdvice } from "../../object-store/object-store.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { withScratchFolder } from "../backup/scratch-folder.ts";
 import { archiveExitStatuses, withFailuresTold } from "../failures.ts";
-import { numberFlag, printUsage, subcommandFlags } from "../flags.ts";
+import { printUsage, secondsFlag, subcommandFlags } from "../flags.ts";
 import { megabytes, Progress } from "../progress.ts";
 import { counted, isConfirmed, printable } from "../terminal.ts";
 import type { ArchivedCluster, ArchivedHistory } from "./archived-history.ts";
@@ -25,7 +25,7 @@ import { absentShards, verify } from "./verify.ts";
 
 const usage = `Usage: vlot archive list URL [--json]
        vlot archive verify URL [--deep] [--quiet]
-       vlot archive prune URL [--archive-retention SECONDS] [--dry-run] [--yes]
+       vlot archive prune URL [--archive-retention 7d] [--dry-run] [--yes]
 
 URL is the archive-url of a cluster: s3://bucket/prefix or file:///path.
 
@@ -206,7 +206,7 @@ async function prune(
   const seconds =
     text === undefined
       ? new Config().get("archive-retention")
-      : numberFlag("archive-retention", text, 0, intMax);
+      : secondsFlag("archive-retention", text, 0, intMax);
   const sinceMs = seconds === 0 ? -Infinity : systemClock.wallMs() - 1000 * seconds;
   const expired: [ArchivedHistory, readonly string[]][] = [];
   for (const history of clusters.flatMap(({ shards }) => shards)) {

@@ -5,7 +5,7 @@ import { usageError } from "../../config/config-error.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
-import { addressArgument, numberFlag, printUsage, subcommandFlags } from "../flags.ts";
+import { addressArgument, printUsage, secondsFlag, subcommandFlags } from "../flags.ts";
 import { printable } from "../terminal.ts";
 import { addShard } from "./add-shard.ts";
 import { removeShard } from "./remove-shard.ts";
@@ -23,7 +23,7 @@ Clients keep running meanwhile. If the command is interrupted, run it again.
   --dry-run    print the plan, and change nothing
   --pin        pin the prefixes that scripts need on one shard, without asking
   --no-pin     do not pin them
-  --timeout    seconds for which a step is repeated while a node or a leader is missing (default 60)
+  --timeout    how long a step is repeated while a node or a leader is missing (default 60s)
 
 ${connectionUsage}`;
 
@@ -42,7 +42,7 @@ export async function shard(args: readonly string[], env: Environment): Promise<
   const session = new ShardSession(
     address,
     login,
-    1000 * numberFlag("timeout", flags.get("timeout") ?? "60", 0, 86_400),
+    1000 * secondsFlag("timeout", flags.get("timeout") ?? "60", 0, 86_400),
   );
   const isDryRun = flags.has("dry-run");
   const pins = flags.has("pin") || (flags.has("no-pin") ? false : null);

@@ -8,6 +8,7 @@ import { backup } from "./cli/backup/backup.ts";
 import { token } from "./cli/token.ts";
 import { certs } from "./cli/certs.ts";
 import { check } from "./cli/check.ts";
+import { cli } from "./cli/client/cli-command.ts";
 import { demo } from "./cli/demo.ts";
 import { doctor } from "./cli/doctor.ts";
 import { tellUnexpectedErrors } from "./cli/failures.ts";
@@ -63,6 +64,11 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     usage: "token [--gateway NODE | --ca]",
     summary: "make the secret that encrypts a cluster's links",
     run: token,
+  },
+  cli: {
+    usage: "cli NODE [COMMAND...]",
+    summary: "send any command, as redis-cli does",
+    run: cli,
   },
   status: {
     usage: "status [NODE] [--json]",

@@ -54,9 +54,9 @@ function reportOf({ cluster: { nodes, findings }, shards }: WholeView): string {
     ...[...tierLines(nodes), ...gatewayLines(gatewayViews(nodes))].map(printable),
   ];
   if (findings.length === 0) return [`${head} No problems found.`, ...facts].join("\n");
-  const needsFlags = isEncrypting() && findings.some(({ command }) => /^(redis-cli|vlot) /.test(command));
+  const needsFlags = isEncrypting() && findings.some(({ command }) => /(^|\| )vlot /.test(command));
   const reminder = needsFlags
-    ? ["Add your TLS flags and login to the redis-cli and vlot commands above."]
+    ? ["Add your TLS flags and login to the vlot commands above, after the address."]
     : [];
   return [[head, ...facts].join("\n"), ...findings.map(paragraphOf), ...reminder].join("\n\n");
 }

@@ -64,19 +64,27 @@ const switches: ReadonlySet<string> = new Set([
   "keys-only",
   "leader",
   "no-pin",
+  "no-raw",
   "once",
   "pause-source",
   "pin",
   "promote",
   "quiet",
+  "raw",
   "rdb",
   "replace",
   "skip-damaged",
   "skip-unsupported",
   "slots",
+  "stdin",
   "tls",
   "yes",
 ]);
+
+/** Whether the flag of that name takes no value. */
+export function isSwitch(name: string): boolean {
+  return switches.has(name);
+}
 
 /** A whole number from `min` on; throws ConfigError with the range otherwise. */
 export function numberFlag(flag: string, text: string, min: number, max: number): number {

@@ -60,7 +60,7 @@ export function helpText(frame: HelpFrame, width = widthDefault): string {
     ),
     "",
     ...wrap(
-      "Every option can also be set by an environment variable (--follower-proxy yes is VLOT_FOLLOWER_PROXY=yes) or a line of the file (follower-proxy yes). Flags override the environment, which overrides the file. RedisRaft's options may be written raft.<name>. A time may have the unit ms, s, m, h or d, as in 5m.",
+      "Every option can also be set by an environment variable (--follower-proxy yes is VLOT_FOLLOWER_PROXY=yes) or a line of the file (follower-proxy yes). Flags override the environment, which overrides the file. RedisRaft's options may be written raft.<name>.",
       width,
       0,
     ),

@@ -6,7 +6,7 @@ import { formatAddress } from "../config/parse-value.ts";
 import type { Finding } from "./finding.ts";
 import { partsOf } from "./info-fields.ts";
 import type { NodeAnswer, NodeView } from "./node-view.ts";
-import { cliAddress, durationText } from "./phrases.ts";
+import { cliFor, durationText } from "./phrases.ts";
 
 /** A node that has answered. */
 interface Subject {
@@ -62,7 +62,7 @@ function diverged({ node, info }: Subject): Finding {
       `List them on that machine with vlot log ${path} --from-index ${lost.get("from_index")}, and repeat those that you need.` +
       (isCompacted ? " The oldest are only in its snapshot." : "") +
       " Then let the node join again; its files are kept:",
-    command: `redis-cli ${cliAddress(node)} RAFT.CLUSTER REJOIN`,
+    command: `${cliFor(node)} RAFT.CLUSTER REJOIN`,
   };
 }
 
@@ -111,7 +111,7 @@ function foreignCall({ node, info }: Subject): readonly Finding[] {
       severity: "down",
       text: `There are two clusters, and each accepts writes: ${text} ${node.address} has probably lost its disk and was started with init.`,
       advice: `To keep both, ${removal}. Otherwise save the keys of ${node.address} with vlot backup if you need them, and let it take that node's place:`,
-      command: `redis-cli ${cliAddress(node)} RAFT.CLUSTER REJOIN`,
+      command: `${cliFor(node)} RAFT.CLUSTER REJOIN`,
     },
   ];
 }
@@ -185,9 +185,7 @@ function timeAhead(answers: readonly NodeAnswer[]): readonly Finding[] {
       severity: "risk",
       text: `The cluster's time is ${durationText(aheadMsOf(worst) / 1000)} ahead of the clocks. Until they have caught up, keys with an absolute expiry time expire early, other TTLs last twice as long, and stream ids are in the future.`,
       advice: `If the clocks are wrong, correct them. If they are right, ${catchesUp ? "they catch up within minutes." : "set the cluster's time back:"}`,
-      command: catchesUp
-        ? ""
-        : `redis-cli ${cliAddress({ address: formatAddress(leader.address) })} RAFT.RESET_TIME`,
+      command: catchesUp ? "" : `${cliFor({ address: formatAddress(leader.address) })} RAFT.RESET_TIME`,
     },
   ];
 }

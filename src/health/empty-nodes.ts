@@ -1,7 +1,7 @@
 // Nodes without a cluster: new ones, and those that have started with an empty directory at the address of a member.
 
 import type { Finding } from "./finding.ts";
-import { cliAddress } from "./phrases.ts";
+import { cliFor } from "./phrases.ts";
 
 /** The start of a member's problem when such a node answers at its address. */
 export const emptyNodeText = "a node without a cluster";
@@ -54,7 +54,7 @@ export function withoutCluster(node: NewNode | undefined): Finding {
     text,
     advice:
       "If it was started with --join or --bootstrap-expect, do not bootstrap it: its log says which nodes it is waiting for, and why. If it belonged to a shard that has lost its data, do not bootstrap it: use vlot restore with --rejoin. Otherwise bootstrap a cluster on one node only, and join the other nodes to it.",
-    command: `redis-cli ${node === undefined ? "" : cliAddress(node)} RAFT.CLUSTER INIT`,
+    command: `${cliFor(node ?? { address: "NODE" })} RAFT.CLUSTER INIT`,
   };
 }
 
@@ -64,7 +64,7 @@ function formerMember(node: NewNode, peer: string | undefined): Finding {
     text: `${node.address} has left its cluster, and serves no clients: ${node.joinStatus}`,
     advice:
       "If the cluster still runs, do not bootstrap this node: that would make a second, empty cluster. Run vlot doctor on a member. If the node was removed on purpose, stop it. To add it again, name any member:",
-    command: `redis-cli ${cliAddress(node)} RAFT.CLUSTER JOIN ${peer ?? "HOST:PORT"}`,
+    command: `${cliFor(node)} RAFT.CLUSTER JOIN ${peer ?? "HOST:PORT"}`,
   };
 }
 

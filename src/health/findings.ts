@@ -2,6 +2,8 @@
 // understand at once. A rule examines one moment, and relies on what the nodes report about themselves.
 
 import { missingNodes, unreachedMembers } from "./address-rules.ts";
+import { shellWord } from "../base/quoting.ts";
+import { parseAddress } from "../config/parse-value.ts";
 import { archiveProblems } from "./archive-rules.ts";
 import { awaitedAmong, copyProblems } from "./copy-rules.ts";
 import {
@@ -27,7 +29,7 @@ import { haltedNodes } from "./halted-nodes.ts";
 import { nodeRules, turnsClientsAway } from "./node-rules.ts";
 import type { LongWaitView, NodeAnswer, NodeView } from "./node-view.ts";
 import { autoInitWithheld, clusterErrorsShown, differentOptions } from "./option-rules.ts";
-import { addressesOf, cliAddress, durationText } from "./phrases.ts";
+import { addressesOf, cliFor, durationText } from "./phrases.ts";
 import { spareProblems } from "./spare-rules.ts";
 import { agreementFindings } from "./agreement-rules.ts";
 
@@ -275,12 +277,12 @@ function remedyFor(
   if (processorMs >= networkMs)
     return {
       advice: "Check the node for slow commands, and for other processes that compete for CPU.",
-      command: `redis-cli ${cliAddress(culprit)} SLOWLOG GET`,
+      command: `${cliFor(culprit)} SLOWLOG GET`,
     };
   return {
     advice:
       "Check the network to the node for packet loss and latency. A stalled node has the same symptoms.",
-    command: `redis-cli ${cliAddress(culprit)} --latency`,
+    command: `ping ${shellWord(parseAddress(culprit.address, null)?.host ?? "HOST")}`,
   };
 }
 

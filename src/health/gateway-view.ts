@@ -2,7 +2,7 @@
 
 import type { Finding } from "./finding.ts";
 import { type InfoFields, partsOf } from "./info-fields.ts";
-import { cliAddress } from "./phrases.ts";
+import { cliFor } from "./phrases.ts";
 
 /** One line of `INFO gateways`: a gateway, as a node at the other end of its link sees it. */
 export interface GatewayLink {
@@ -128,7 +128,7 @@ export function gatewayFindings(
           severity: "risk",
           text: `${subject} ${what}`,
           advice: `Read the gateway's log, and check from its machine that the network and the firewall let it connect to ${address}.`,
-          command: `redis-cli ${cliAddress(node)} PING`,
+          command: `${cliFor(node)} PING`,
         },
       ];
     };
@@ -156,7 +156,7 @@ export function gatewayUserFindings(
       severity: "hint",
       text: `${subject} in as the user default, although a gateway needs no access to data.`,
       advice: "Create a user for gateways, and set gateway-user and gateway-password-file on each gateway.",
-      command: `redis-cli ${cliAddress(guarded)} ACL SETUSER gateway on ">$PASSWORD" +raft.gateway`,
+      command: `${cliFor(guarded)} ACL SETUSER gateway on ">$PASSWORD" +raft.gateway`,
     },
   ];
 }

@@ -4,7 +4,7 @@ import { formatAddress } from "../config/parse-value.ts";
 import { isEmptyNode, oldDirectoryAdvice } from "./empty-nodes.ts";
 import type { Finding } from "./finding.ts";
 import type { NodeAnswer, NodeView } from "./node-view.ts";
-import { addressesOf, cliAddress } from "./phrases.ts";
+import { addressesOf, cliFor } from "./phrases.ts";
 import { sharedNumber } from "./spare-rules.ts";
 
 /** Voters whose answers are missing. `busyHint` adds to the advice about one of them. */
@@ -33,7 +33,7 @@ export function nodesAway(
         (node.id === null
           ? ""
           : " If the node is permanently gone, remove it, because it still counts as a member:"),
-      command: node.id === null ? "" : `redis-cli ${cliAddress(leader)} RAFT.NODE REMOVE ${node.id}`,
+      command: node.id === null ? "" : `${cliFor(leader)} RAFT.NODE REMOVE ${node.id}`,
     }));
 }
 
@@ -76,7 +76,7 @@ export function leaderNotPreferred(nodes: readonly NodeView[]): readonly Finding
       text: `The leader ${leader.address} has leader-priority ${leader.priority}, and ${preferred.address} has ${preferred.priority}.`,
       advice:
         "From feature level 13 on, the preferred node takes over a few seconds after it has caught up, unless its disk is full or stalled. After a failed attempt it waits longer. To transfer leadership now:",
-      command: `redis-cli ${cliAddress(leader)} RAFT.TRANSFER_LEADER ${preferred.id}`,
+      command: `${cliFor(leader)} RAFT.TRANSFER_LEADER ${preferred.id}`,
     },
   ];
 }
@@ -113,7 +113,7 @@ export function levelHeld(nodes: readonly NodeView[]): readonly Finding[] {
       text: `The feature level is held at ${first.heldLevel} by max-feature-level on ${addressesOf(holding)}: newer features are off.`,
       advice:
         "When you no longer need to roll back, remove the option from the configuration, and run this on each of those nodes:",
-      command: `redis-cli ${cliAddress(first)} CONFIG SET max-feature-level 0`,
+      command: `${cliFor(first)} CONFIG SET max-feature-level 0`,
     },
   ];
 }

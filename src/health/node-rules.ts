@@ -4,7 +4,7 @@ import type { Finding } from "./finding.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { partsOf } from "./info-fields.ts";
 import { type NodeAnswer, type NodeView, numberOf } from "./node-view.ts";
-import { bytesText, cliAddress, durationText } from "./phrases.ts";
+import { bytesText, cliFor, durationText } from "./phrases.ts";
 import { tierFinding } from "./tier-view.ts";
 
 interface Subject {
@@ -71,7 +71,7 @@ function plainClientsRedirected({ node, number }: Subject): Finding | null {
     text: `${node.address} has redirected ${count} commands to the leader in the last two minutes. A plain client does not follow MOVED, and stays stuck on a follower.`,
     advice:
       "Unless these are cluster or Sentinel clients, set follower-mode standalone on all nodes. For their next start, add standalone yes to their configuration files.",
-    command: `redis-cli ${cliAddress(node)} CONFIG SET follower-mode standalone`,
+    command: `${cliFor(node)} CONFIG SET follower-mode standalone`,
   };
 }
 
@@ -104,16 +104,16 @@ function growthRefused(subject: Subject): Finding | null {
     return {
       severity: refuses ? "down" : "risk",
       text: `The disk of ${node.address} is nearly full: the rest is needed for its log and its next snapshot. ${consequence}`,
-      advice: `Delete keys, or free ${spaceToFree(subject)} on that node; writes resume automatically. A disk needs a little more than twice the size of a snapshot.`,
-      command: `redis-cli ${cliAddress(node)} --bigkeys`,
+      advice: `Delete keys, or free ${spaceToFree(subject)} on that node; writes resume automatically. A disk needs a little more than twice the size of a snapshot. The console lists the largest keys.`,
+      command: `${cliFor(node)} INFO keyspace`,
     };
   if (!refuses) return null;
   return {
     severity: "down",
     text: `The leader ${node.address} has no majority of reachable nodes with disk space for more data. ${consequence}`,
     advice:
-      "Delete keys, or free space on the nodes whose disks are nearly full; writes resume automatically.",
-    command: `redis-cli ${cliAddress(node)} --bigkeys`,
+      "Delete keys, or free space on the nodes whose disks are nearly full; writes resume automatically. The console lists the largest keys.",
+    command: `${cliFor(node)} INFO keyspace`,
   };
 }
 
@@ -167,7 +167,7 @@ function memoryNearlyFull({ node, text }: Subject): Finding | null {
     severity: policy === "noeviction" ? "risk" : "hint",
     text: `${address} uses ${bytesText(memoryBytes)} of the ${bytesText(memoryMaxBytes)} that maxmemory allows. Above that limit, ${policy === "noeviction" ? "writes are refused" : `keys are evicted (${policy})`}.`,
     advice: "Raise maxmemory if the machines have spare memory, or delete unneeded keys.",
-    command: `redis-cli ${cliAddress(node)} CONFIG SET maxmemory ${bytesText(memoryMaxBytes * 2)
+    command: `${cliFor(node)} CONFIG SET maxmemory ${bytesText(memoryMaxBytes * 2)
       .replace(" ", "")
       .toLowerCase()}`,
   };
@@ -185,7 +185,7 @@ function clientsNearlyFull({ node, number }: Subject): Finding | null {
     severity: "risk",
     text: `${address} has ${clients} clients, and the limit is ${most}. At the limit, new connections are refused.`,
     advice: clientsAdvice,
-    command: `redis-cli ${cliAddress(node)} CLIENT LIST`,
+    command: `${cliFor(node)} CLIENT LIST`,
   };
 }
 
@@ -220,7 +220,7 @@ function unlimitedInContainer({ node, number }: Subject): Finding | null {
     severity: "hint",
     text: `${node.address} has a cgroup memory limit of ${bytesText(limitBytes)} (from a container or systemd, for example) but no maxmemory: the kernel will kill the node if it exceeds the limit.`,
     advice: "Set maxmemory to about half of the limit: snapshots and clients also need memory.",
-    command: `redis-cli ${cliAddress(node)} CONFIG SET maxmemory ${Math.floor(limitBytes / 2)}`,
+    command: `${cliFor(node)} CONFIG SET maxmemory ${Math.floor(limitBytes / 2)}`,
   };
 }
 
@@ -230,7 +230,7 @@ function snapshotsFail({ node, text }: Subject): Finding | null {
     severity: "risk",
     text: `${node.address} failed to write its last snapshot, so its Raft log cannot be compacted.`,
     advice: "See the node's log messages for the cause; usually the disk is full.",
-    command: `redis-cli ${cliAddress(node)} BGSAVE`,
+    command: `${cliFor(node)} BGSAVE`,
   };
 }
 
@@ -276,7 +276,7 @@ function wanderingLeader({ node, text, number, option }: Subject): Finding | nul
     text: `The cluster has had ${count} leaders within an hour. Each leader change briefly delays clients.`,
     advice:
       "The nodes are short of CPU time, or the network is losing packets. Their logs show why each leader stepped down. A longer election-timeout tolerates longer stalls.",
-    command: `redis-cli ${cliAddress(node)} CONFIG SET election-timeout ${2 * Number(option("election-timeout") ?? 1000)}`,
+    command: `${cliFor(node)} CONFIG SET election-timeout ${2 * Number(option("election-timeout") ?? 1000)}`,
   };
 }
 
@@ -287,7 +287,7 @@ function openToAll({ node, option }: Subject): Finding | null {
     severity: "hint",
     text: `${node.address} accepts commands from anyone who can reach it: it has no password, and protected-mode is off.`,
     advice: "Set the same cluster-password on every node, and then requirepass on one of them.",
-    command: `redis-cli ${cliAddress(node)} CONFIG SET cluster-password "$CLUSTER_PASSWORD"`,
+    command: `${cliFor(node)} CONFIG SET cluster-password "$CLUSTER_PASSWORD"`,
   };
 }
 
@@ -297,7 +297,7 @@ function ignoredPassword({ node, text }: Subject): Finding | null {
     severity: "hint",
     text: `${node.address} ignores its requirepass: CONFIG SET or ACL SETUSER has changed the passwords of the user default on all nodes.`,
     advice: "Put the current password into the node's options, or set the password of all nodes again.",
-    command: `redis-cli ${cliAddress(node)} CONFIG SET requirepass "$PASSWORD"`,
+    command: `${cliFor(node)} CONFIG SET requirepass "$PASSWORD"`,
   };
 }
 

@@ -3,7 +3,7 @@
 import { formatAddress } from "../config/parse-value.ts";
 import type { Finding } from "./finding.ts";
 import { type NodeAnswer, type NodeView, sharedOptionNames } from "./node-view.ts";
-import { addressesOf, cliAddress } from "./phrases.ts";
+import { addressesOf, cliFor } from "./phrases.ts";
 
 /** About the nodes of all shards. The first shard's value counts unless more shards have another. */
 export function differentShardOptions(nodes: readonly NodeView[]): readonly Finding[] {
@@ -22,7 +22,7 @@ export function differentShardOptions(nodes: readonly NodeView[]): readonly Find
         text: `${name} differs between shards: it is ${places.join(", but ")}. Each value applies only to the keys and clients of its shard.`,
         advice: "Unless that is intended, set the same value on all shards.",
         command: /^[\w-]*$/.test(common[0])
-          ? `redis-cli ${cliAddress(others[0]![1][0]!)} RAFT.CONFIG SET ${name} ${shown(common[0])}`
+          ? `${cliFor(others[0]![1][0]!)} RAFT.CONFIG SET ${name} ${shown(common[0])}`
           : "",
       },
     ];
@@ -44,7 +44,7 @@ export function differentPasswordNeeds(nodes: readonly NodeView[]): readonly Fin
       text: `Clients need a password on ${addressesOf(guarded)}, but none on ${addressesOf(open)}.`,
       advice:
         "Give all nodes the same cluster-password, then set the clients' password with CONFIG SET, which applies to all nodes and shards.",
-      command: `redis-cli ${cliAddress(open[0]!)} CONFIG SET requirepass "$PASSWORD"`,
+      command: `${cliFor(open[0]!)} CONFIG SET requirepass "$PASSWORD"`,
     },
   ];
 }
@@ -135,7 +135,7 @@ export function differentOptions(answers: readonly NodeAnswer[]): readonly Findi
         severity: "hint",
         text: `${difference}: the cluster's behaviour depends on which node is the leader.`,
         advice: "Set the same value on all nodes, and in their configuration files.",
-        command: `redis-cli ${cliAddress({ address: formatAddress(odd[0]![1][0]!.address) })} CONFIG SET ${name} ${common}`,
+        command: `${cliFor({ address: formatAddress(odd[0]![1][0]!.address) })} CONFIG SET ${name} ${common}`,
       },
     ];
   });

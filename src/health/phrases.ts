@@ -1,11 +1,11 @@
 // Amounts and places in sentences for operators.
 
 import { humanBytes } from "../base/numbers/human-bytes.ts";
+import { shellWord } from "../base/quoting.ts";
 
-/** How redis-cli is told where to go. */
-export function cliAddress({ address }: { readonly address: string }): string {
-  const colon = address.lastIndexOf(":");
-  return `-h ${address.slice(0, colon).replace(/^\[(.*)\]$/, "$1")} -p ${address.slice(colon + 1)}`;
+/** The start of a shell command that sends a command to the node. */
+export function cliFor({ address }: { readonly address: string }): string {
+  return `vlot cli ${shellWord(address)}`;
 }
 
 /** Separated by commas. */

@@ -3,7 +3,7 @@
 import { quoteArgument, quoted } from "../base/quoting.ts";
 import type { Finding } from "./finding.ts";
 import { type InfoSections, partsOf } from "./info-fields.ts";
-import { cliAddress } from "./phrases.ts";
+import { cliFor } from "./phrases.ts";
 
 /** As INFO cluster counts them. */
 export interface PrefixView {
@@ -83,9 +83,9 @@ export function unpinnedPrefixes(nodes: readonly ReportingNode[], ownerCount: nu
   });
 }
 
-/** redis-cli reads the quoting of Redis from its input, and the shell's quotes keep that as it is. */
+/** `vlot cli` reads the quoting of Redis from its input, and the shell's quotes keep that as it is. */
 function pinCommandOf(node: ReportingNode, prefix: string): string {
-  if (/^\w[\w:./-]*$/.test(prefix)) return `redis-cli ${cliAddress(node)} CLUSTER PINPREFIX ${prefix}`;
+  if (/^\w[\w:./-]*$/.test(prefix)) return `${cliFor(node)} CLUSTER PINPREFIX ${prefix}`;
   const line = `CLUSTER PINPREFIX ${quoteArgument(prefix).replaceAll("'", "\\x27")}`;
-  return `printf '%s\\n' '${line}' | redis-cli ${cliAddress(node)}`;
+  return `printf '%s\\n' '${line}' | ${cliFor(node)}`;
 }

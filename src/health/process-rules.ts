@@ -4,7 +4,7 @@ import type { Address } from "../config/option.ts";
 import { formatAddress, parseAddress } from "../config/parse-value.ts";
 import type { Finding } from "./finding.ts";
 import type { NodeView } from "./node-view.ts";
-import { cliAddress } from "./phrases.ts";
+import { cliFor } from "./phrases.ts";
 
 /** A node that its machine should run, and that no shard lists. */
 export interface AbsentNode {
@@ -61,6 +61,6 @@ export function absentNodeFinding(
     text: `${fact}. ${status === "" ? "It has no cluster." : `It waits to join: ${status}`}`,
     advice:
       "A node that was removed for dead-member-timeout joins again by itself when it reaches the shard's leader. Otherwise add it:",
-    command: `redis-cli ${cliAddress({ address: name })} RAFT.CLUSTER JOIN ${peer}`,
+    command: `${cliFor({ address: name })} RAFT.CLUSTER JOIN ${peer}`,
   };
 }

@@ -28,7 +28,7 @@ export function vacantSlots(shards: readonly Pick<SlotClaim, "slots">[]): readon
       severity: "down",
       text: `No shard owns the slots ${formatSlots(vacant)}: commands with their keys fail.`,
       advice: "Assign the slots to a shard by running this on any of its nodes.",
-      command: `redis-cli CLUSTER ADDSLOTSRANGE ${vacant.map(({ first, last }) => `${first} ${last}`).join(" ")}`,
+      command: `vlot cli NODE CLUSTER ADDSLOTSRANGE ${vacant.map(({ first, last }) => `${first} ${last}`).join(" ")}`,
     },
   ];
 }

@@ -2,7 +2,7 @@
 
 import type { Finding } from "./finding.ts";
 import type { NodeView } from "./node-view.ts";
-import { cliAddress } from "./phrases.ts";
+import { cliFor } from "./phrases.ts";
 
 /** About the nodes of one shard. None if the user may not read options. */
 export function spareProblems(nodes: readonly NodeView[]): readonly Finding[] {
@@ -31,7 +31,7 @@ function voterCountProblems(leader: NodeView, nodes: readonly NodeView[]): reado
         severity: "risk",
         text: `voter-count is 1, although there are ${nodes.length} members: writes are acknowledged from one disk, and no other node takes over if ${leader.address} fails.`,
         advice: "Set voter-count to 3 or more, and run at least that many nodes.",
-        command: `redis-cli ${cliAddress(leader)} CONFIG SET voter-count 3`,
+        command: `${cliFor(leader)} CONFIG SET voter-count 3`,
       },
     ];
   // A learner is about to become a voter.
@@ -59,7 +59,7 @@ function timeoutTooShort(leader: NodeView): readonly Finding[] {
       text: `dead-member-timeout is only ${timeoutMs} milliseconds: a restart takes longer, so a node that restarts can be removed from the cluster.`,
       advice:
         "The unit is milliseconds. Set more than a machine takes to reboot and open its log, such as five minutes:",
-      command: `redis-cli ${cliAddress(leader)} CONFIG SET dead-member-timeout 300000`,
+      command: `${cliFor(leader)} CONFIG SET dead-member-timeout 300000`,
     },
   ];
 }
@@ -86,6 +86,6 @@ function timeoutIgnored(leader: NodeView, nodes: readonly NodeView[]): Finding {
     severity: "hint",
     text: "dead-member-timeout has no effect, because voter-count is 0: no voter is replaced automatically.",
     advice: "Set voter-count to the number of voters that the cluster should keep, and start a spare.",
-    command: `redis-cli ${cliAddress(leader)} CONFIG SET voter-count ${voterCount}`,
+    command: `${cliFor(leader)} CONFIG SET voter-count ${voterCount}`,
   };
 }

@@ -40,8 +40,8 @@ export interface DescriptorCalls {
   readonly duplicateTo: (fd: number, target: number) => void;
   /** A path that opens the file of `fd` with flags of its own; null if the system has none. */
   readonly pathToReopen: (fd: number) => string | null;
-  /** Whether a write would return at once. True if unknown. */
-  readonly isWritable: (fd: number) => boolean;
+  /** Whether a write would return at once; blocks for up to `waitMs` until it would. True if unknown. */
+  readonly isWritable: (fd: number, waitMs?: number) => boolean;
   /** A writable pipe accepts this many bytes without blocking (PIPE_BUF). */
   readonly pipeWriteBytes: number;
 }

@@ -49,9 +49,9 @@ export function tryLock(fd: number, kind: keyof typeof lockOperations): number |
 }
 
 /** See `DescriptorCalls`. */
-export function isWritable(fd: number): boolean {
+export function isWritable(fd: number, waitMs = 0): boolean {
   const library = openFiles();
-  return typeof library === "string" || library.poll(new Int32Array([fd, canWrite]), 1, 0) !== 0;
+  return typeof library === "string" || library.poll(new Int32Array([fd, canWrite]), 1, waitMs) !== 0;
 }
 
 /** dup(2), or -1. */

@@ -164,7 +164,7 @@ test("who makes writes wait is named, with what for", async () => {
   ]);
   const own = await seen([waiting("node=1,total=300,disk=10,network=0,processor=290,ago=0"), well]);
   expect(own.findings[0]?.text).toStartWith("Writes wait for the leader itself");
-  expect(own.findings[0]?.command).toBe("redis-cli -h 10.0.0.1 -p 1 SLOWLOG GET");
+  expect(own.findings[0]?.command).toBe("vlot cli 10.0.0.1:1 SLOWLOG GET");
   expect(
     await findings(waiting("node=2,total=512,disk=500,network=10,processor=2,ago=10001"), well, well),
   ).toEqual([]);
@@ -173,7 +173,7 @@ test("who makes writes wait is named, with what for", async () => {
 test("options that differ are named by the node that has another value", async () => {
   const { findings: found } = await seen([well, well, { settings: { "raft.election-timeout": "50" } }]);
   expect(found[0]?.text).toStartWith("election-timeout is 1000 on most nodes, but 50 on 10.0.0.1:3");
-  expect(found[0]?.command).toBe("redis-cli -h 10.0.0.1 -p 3 CONFIG SET election-timeout 1000");
+  expect(found[0]?.command).toBe("vlot cli 10.0.0.1:3 CONFIG SET election-timeout 1000");
 });
 
 test("a leader that wanders is told from one that was elected a few times long ago", async () => {

@@ -24,6 +24,8 @@ export interface RespClientOptions {
    */
   readonly timeoutRestartsOn?: readonly Progress[];
   readonly replyLimits?: ReplyLimits;
+  /** Gets what arrives while no command waits for a reply: messages, and the end of the connection. Default: they are dropped. */
+  readonly unrequested?: Done;
 }
 
 type Progress = "connect" | "transfer";
@@ -91,7 +93,7 @@ export class RespClient {
 
   /**
    * Sends a command behind the earlier ones. `done` is called exactly once, and before this returns only if the client is closed.
-   * `timeoutMs` replaces the timeout of the earlier commands.
+   * `timeoutMs` replaces the timeout of the earlier commands; Infinity for none.
    */
   send(args: Args, timeoutMs: number, done: Done): void {
     if (this.#finalAnswer !== null) return done(this.#finalAnswer);
@@ -166,6 +168,7 @@ export class RespClient {
     let expectedCount = this.#pending.length;
     for (let value = this.#parser.next(); value !== null; value = this.#parser.next())
       if (expectedCount-- > 0) this.#pending.shift()?.({ kind: "reply", value });
+      else this.#options.unrequested?.({ kind: "reply", value });
     if (this.#parser.error !== null) this.#fail("protocol", this.#parser.error);
     else if (this.#pending.length === 0) this.#timer?.cancel();
     else this.#progressed("transfer");
@@ -178,6 +181,7 @@ export class RespClient {
   #restartTimer(): void {
     if (this.#pending.length === 0) return;
     this.#timer?.cancel();
+    if (this.#timeoutMs === Infinity) return;
     this.#timer = this.#options.clock.after(this.#timeoutMs, () => this.#fail("timeout", "timed out"));
   }
 
@@ -191,6 +195,7 @@ export class RespClient {
     this.#timer?.cancel();
     this.#dial?.cancel();
     this.#connection?.close();
+    if (this.#pending.length === 0) this.#options.unrequested?.(answer);
     for (const done of this.#pending.splice(0)) done(answer);
   }
 }

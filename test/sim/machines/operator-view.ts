@@ -65,10 +65,9 @@ export function isReady({ process }) {
   return process !== null && readiness(process.node, process.config.get("follower-mode")).isWell;
 }
 
-/** Runs the finding's command if it is one of redis-cli; false if it is not. */
+/** Runs the finding's command if it is one of `vlot cli`; false if it is not. */
 export function follow(world, { command }) {
-  const [, host, line] =
-    /^redis-cli -h (\S+) -p \d+ (RAFT\.(?:CLUSTER REJOIN|RESET_TIME))$/.exec(command) ?? [];
+  const [, host, line] = /^vlot cli (\S+):\d+ (RAFT\.(?:CLUSTER REJOIN|RESET_TIME))$/.exec(command) ?? [];
   if (host !== undefined) world.call(world.network.machineAt(host), line.split(" "));
   return host !== undefined;
 }

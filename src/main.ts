@@ -1,7 +1,8 @@
 // The program: reads the command line and does what it asks for. `serve.ts` puts the server together.
 
 import type { Environment } from "./base/environment.ts";
-import { vlotCommit, vlotVersion } from "./base/version.ts";
+import { featureLevel, vlotCommit, vlotVersion } from "./base/version.ts";
+import { checkRestart } from "./check-restart.ts";
 import { archive } from "./cli/archive/archive-command.ts";
 import { log } from "./cli/archive/log-command.ts";
 import { backup } from "./cli/backup/backup.ts";
@@ -16,6 +17,7 @@ import { importData } from "./cli/import/import.ts";
 import { isInBackground, releaseStarter, runInBackground } from "./cli/background.ts";
 import { shard } from "./cli/shard/shard-command.ts";
 import { recover } from "./cli/recover.ts";
+import { restart } from "./cli/restart/restart-command.ts";
 import { restore } from "./cli/backup/restore.ts";
 import { selfCommand } from "./cli/self-command.ts";
 import { feed } from "./cli/feed/feed.ts";
@@ -25,12 +27,14 @@ import { escapeOutputOf } from "./cli/terminal.ts";
 import { top } from "./cli/top.ts";
 import { wait } from "./cli/wait.ts";
 import { firstUsers } from "./commands/acl/first-users.ts";
-import { ConfigError } from "./config/config-error.ts";
+import { ConfigError, usageError } from "./config/config-error.ts";
 import type { Config } from "./config/config.ts";
 import { type HelpFrame, helpText, printedConfig, shortHelpText } from "./config/help.ts";
-import { type Invocation, parseArguments } from "./config/load.ts";
+import { type Invocation, parseArguments, type Surroundings } from "./config/load.ts";
+import { restartState } from "./config/restart-state.ts";
 import { startFiles } from "./config/start-files.ts";
 import { serveGateway } from "./serve-gateway.ts";
+import { checkCommand } from "./server/restart/own-executable.ts";
 import { seedStringHash } from "./values/collections/string-hash.ts";
 import { hostLinkOf } from "./host/host-link.ts";
 import { removeMarksBeyond } from "./host/member-marks.ts";
@@ -84,6 +88,11 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     usage: "wait [NODE] --leader",
     summary: "wait until a leader is ready, or all shards (--slots)",
     run: wait,
+  },
+  restart: {
+    usage: "restart [NODE]",
+    summary: "restart or upgrade all nodes, one at a time",
+    run: restart,
   },
   top: {
     usage: "top [NODE]",
@@ -183,6 +192,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
     subcommands: Object.keys(subcommands),
     readUsers: firstUsers,
   };
+  if (argv[0] === checkCommand) return runRestartCheck(argv, surroundings);
   const parse = (): Invocation => parseArguments(host === null ? argv : argv.slice(2), surroundings);
   const invocation = orFailedStart(parse, host === null ? supervisorByFlag(argv, env) : "host", null);
   switch (invocation.kind) {
@@ -201,22 +211,41 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       const loadAgain = (): Config => (parse() as typeof invocation).config;
       const supervisor = host === null ? supervisorOf(config.get("supervised"), env) : "host";
       const isDaemon = config.get("daemonize") && supervisor === null;
-      if (isDaemon && !isInBackground()) process.exit(await runInBackground(argv));
-      const listening = isDaemon ? releaseStarter : null;
+      const restarted = host === null ? restartState() : null;
+      if (isDaemon && restarted === null && !isInBackground()) process.exit(await runInBackground(argv));
+      // A restart keeps the process where it is.
+      const listening = (restarted?.isInBackground ?? isDaemon) ? releaseStarter : null;
       const rootDirectory = host === null ? config.get("dir") : rootOf(config.get("dir"));
       // The file is that of all nodes on this machine: what one of them would write to it is not true of the others.
       const configFile = host === null ? invocation.configFile : null;
-      const options = { ...invocation, configFile, supervisor, listening, loadAgain, host, rootDirectory };
-      orFailedStart(() => start(argv, options), supervisor, rootDirectory);
+      const options = {
+        ...invocation,
+        argv,
+        configFile,
+        supervisor,
+        listening,
+        loadAgain,
+        host,
+        rootDirectory,
+      };
+      orFailedStart(() => start(options), supervisor, rootDirectory);
     }
   }
 }
 
-function start(argv: readonly string[], options: ServeOptions): void {
+function runRestartCheck([, running = "", ...argv]: readonly string[], surroundings: Surroundings): never {
+  const invocation = running.startsWith("{") ? parseArguments(argv, surroundings) : null;
+  if (invocation?.kind !== "serve") throw usageError(`vlot ${checkCommand} is for internal use only`);
+  checkRestart(JSON.parse(running), argv, invocation.config);
+  console.log(String(featureLevel));
+  process.exit(0);
+}
+
+function start(options: ServeOptions): void {
   const { config, host } = options;
   if (config.get("role") === "gateway") return serveGateway(options);
   if (host !== null) return serve(options);
-  if (needsHost(config, new SystemDisk())) return serveSeveral({ ...options, argv, command: selfCommand });
+  if (needsHost(config, new SystemDisk())) return serveSeveral({ ...options, command: selfCommand });
   removeMarksBeyond(config.get("dir"), 1);
   serve(options);
 }

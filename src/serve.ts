@@ -19,6 +19,7 @@ import {
   startExitStatus,
 } from "./config/config-error.ts";
 import type { Config } from "./config/config.ts";
+import type { RestartStatus } from "./engine/ports/restart-port.ts";
 import { CommandTable } from "./engine/table.ts";
 import { addressSpaceWarning, demandExecutableMemory } from "./node/executable-memory.ts";
 import { advertisedAddress, announceableHosts } from "./node/membership/advertised-address.ts";
@@ -33,6 +34,7 @@ import { type ServeOptions, ServerProcess } from "./server-process.ts";
 import { AutoInitMark } from "./server/auto-init-mark.ts";
 import { InnerNetwork } from "./server/client/inner-network.ts";
 import { LargestKeys } from "./server/metrics/largest-keys.ts";
+import { NodeRestart } from "./server/restart/node-restart.ts";
 import { supervisedStatusOf } from "./server/supervised-status.ts";
 import type { SupervisedStatus } from "./server/supervision.ts";
 import { ServingNode } from "./serving-node.ts";
@@ -47,6 +49,7 @@ import { isDamage, isForeign, StorageError } from "./storage/errors.ts";
 import { ApplyMarkerFile } from "./storage/notes/apply-marker.ts";
 import { IndexMarkerFile } from "./storage/notes/index-marker.ts";
 import { Security } from "./tls/security.ts";
+import { readiness } from "./web/health.ts";
 import { openWebPort } from "./web/operators.ts";
 import type { WebPort } from "./web/web-port.ts";
 
@@ -105,6 +108,15 @@ class NodeProcess {
     return supervisedStatusOf({ ...node.raftStatus(), isReadingFiles }, this.#config);
   }
 
+  #restartPhase(): Pick<RestartStatus, "phase" | "text"> {
+    const { node, shutdown } = this.#serving;
+    if (shutdown.isUnderWay) return { phase: "stopping", text: "shutting down" };
+    const { serves, text, wait } = this.#supervisedStatus();
+    if (!serves) return { phase: wait === undefined ? "loading" : "unready", text };
+    const verdict = readiness(node, this.#config.get("follower-mode"));
+    return { phase: verdict.isWell ? "ready" : "unready", text: verdict.text };
+  }
+
   #failToStart(error: Error): never {
     const message = explainedMessage(error, this.#options.rootDirectory);
     return this.#process.failToStart(error, message, isWrongPath(error) ? startExitStatus : statusOf(error));
@@ -151,6 +163,12 @@ class NodeProcess {
     return new ServingNode({
       ...this.#process.services,
       heartbeats: this.#makeHeartbeats(),
+      restart: new NodeRestart({
+        process: this.#process.restarted,
+        logger: this.#logger,
+        clusterLevel: () => this.#serving.node.life.member?.level ?? 0,
+        phase: () => this.#restartPhase(),
+      }),
       disk,
       directory,
       applyMarker: new ApplyMarkerFile(disk, directory, bootId),
@@ -244,7 +262,7 @@ function statusOf(error: Error): number {
 }
 
 /** Throws ConfigError. */
-function archiveOf(config: Config): Archive | undefined {
+export function archiveOf(config: Config): Archive | undefined {
   if (config.get("archive-url") === "") return undefined;
   try {
     return openArchive(archiveSettingsOf(config, process.env), fillRandom);

@@ -3,10 +3,12 @@
 
 import type { LineLogger } from "./base/line-logger.ts";
 import { messageOf } from "./base/message-of.ts";
+import { randomHex } from "./base/random.ts";
 import { featureLevel, redisVersion, vlotCommit, vlotVersion } from "./base/version.ts";
 import { ConfigError, startExitStatus } from "./config/config-error.ts";
 import type { Config } from "./config/config.ts";
 import { reloadJoin, reloadSecrets, takeJoin } from "./config/reload.ts";
+import { holdLevel } from "./config/restart-state.ts";
 import { startFiles } from "./config/start-files.ts";
 import type { CommandTable } from "./engine/table.ts";
 import type { HostLink } from "./host/host-link.ts";
@@ -21,11 +23,14 @@ import { openLog } from "./server/log/process-log.ts";
 import { StandardError } from "./server/log/standard-error.ts";
 import { clientsFor, openFilesMax } from "./server/open-files.ts";
 import { PidFile, pidFilePath } from "./server/pid-file.ts";
+import type { RestartedProcess } from "./server/restart/node-restart.ts";
+import { OwnExecutable } from "./server/restart/own-executable.ts";
 import type { Server } from "./server/server.ts";
 import { handleSignals, type Shutdown } from "./server/shutdown.ts";
 import { isLasting, lastingExitStatus } from "./server/start-failure.ts";
 import {
   notifySystemd,
+  pauseForUpstart,
   type SupervisedStatus,
   Supervision,
   type Supervisor,
@@ -38,6 +43,8 @@ import { HttpApi } from "./web/api/http-api.ts";
 import type { WebPort } from "./web/web-port.ts";
 
 export interface ServeOptions {
+  /** The command line as the program received it. */
+  readonly argv: readonly string[];
   readonly config: Config;
   /** Null without one. */
   readonly configFile: string | null;
@@ -78,6 +85,8 @@ export class ServerProcess {
   readonly logger: LineLogger;
   readonly security: Security;
   readonly supervision: Supervision;
+  /** This process, or its host. */
+  readonly restarted: RestartedProcess;
   readonly #options: ServeOptions;
   readonly #config: Config;
   readonly #clock = systemClock;
@@ -88,6 +97,8 @@ export class ServerProcess {
   readonly #served: () => Served;
   #web: WebPort | null = null;
   #api: HttpApi | null = null;
+  /** Set when a restart of this process begins. */
+  #replaceProcess: (() => never) | null = null;
 
   /** `served` is not called before `begin`. */
   constructor(options: ServeOptions, served: () => Served) {
@@ -115,7 +126,34 @@ export class ServerProcess {
       logger: this.logger,
       status: () => served().status(),
       notify: options.host?.notify ?? notifySystemd,
-      pause: () => process.kill(process.pid, "SIGSTOP"),
+      pause: pauseForUpstart,
+    });
+    const releaseLevel = holdLevel(config);
+    options.host?.onRestart({ stop: () => this.#stopForRestart(), releaseLevel });
+    this.restarted = options.host?.process ?? this.#ownProcess(releaseLevel);
+  }
+
+  #ownProcess(releaseLevel: () => void): RestartedProcess {
+    const { argv, config, listening } = this.#options;
+    const { logger } = this;
+    const executable = new OwnExecutable({ argv, config, logger, isInBackground: listening !== null });
+    return {
+      id: randomHex(systemRandom(), 16),
+      check: () => executable.check(),
+      begin: (run) => {
+        this.#replaceProcess = () => executable.replaceProcess(run, () => this.#logFile.flush());
+        this.#stopForRestart();
+      },
+      finish: releaseLevel,
+    };
+  }
+
+  #stopForRestart(): void {
+    this.#served().shutdown.start({
+      reason: "Restart requested",
+      now: false,
+      aborted: null,
+      isRestart: true,
     });
   }
 
@@ -293,8 +331,15 @@ export class ServerProcess {
   }
 
   exitAfterResponses(): void {
-    if (this.#api === null) this.exit(okExitStatus);
-    this.#api.stop(() => this.exit(okExitStatus));
+    const { shutdown } = this.#served();
+    const exit = (): never => {
+      if (shutdown.isRestart) this.#replaceProcess?.();
+      return this.exit(okExitStatus);
+    };
+    // A SIGTERM that has arrived while the files were closed is handled first, or the next process would never see it.
+    const end = (): void => void (shutdown.isRestart ? this.#clock.after(1, exit) : exit());
+    if (this.#api === null) end();
+    else this.#api.stop(end);
   }
 
   /** `failure` is as in `Supervision.end`. */
@@ -306,7 +351,7 @@ export class ServerProcess {
 }
 
 /** Reads the certificate, or throws ConfigError. */
-function openSecurity(options: SecurityOptions): Security {
+export function openSecurity(options: SecurityOptions): Security {
   try {
     return new Security(options);
   } catch (error) {

@@ -33,6 +33,7 @@ export interface ServingNodeOptions extends Omit<ClusterNodeOptions, "events"> {
   readonly memory?: ServerOptions["memory"];
   readonly machine?: ServerOptions["machine"];
   readonly mappedFiles: ServerOptions["mappedFiles"];
+  readonly restart?: ServerOptions["restart"];
   /** Lines of the log that could not be written. */
   readonly lostLogLines: () => number;
   /** For encrypted connections. */
@@ -126,6 +127,7 @@ export class ServingNode {
       pause: router.pause,
       node: this.#services(),
       shutdown: this.shutdown,
+      restart: options.restart,
       ...(options.memory === undefined ? {} : { memory: options.memory }),
       ...(options.machine === undefined ? {} : { machine: options.machine }),
       mappedFiles: options.mappedFiles,
@@ -270,7 +272,7 @@ export class ServingNode {
       prepare: (done) =>
         this.node.life.prepareShutdown(() =>
           handOverVote(leaving, () =>
-            config.get("leave-on-shutdown") && this.shutdown.isUnderWay
+            config.get("leave-on-shutdown") && this.shutdown.isUnderWay && !this.shutdown.isRestart
               ? finishReplies(false, () => leaveIfAsked(leaving, done))
               : done(),
           ),

@@ -111,6 +111,9 @@ export const gatewaysLevel = 17;
 /** The first level at which scripts join the transaction of a pipeline. */
 export const pipelinedScriptsLevel = 18;
 
+/** The first level with RAFT.RESTART. A node that has the command runs it at any level. */
+export const restartLevel = 18;
+
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;
 

@@ -10,8 +10,9 @@ export function isInBackground(): boolean {
   return process.connected === true;
 }
 
-/** Tells the parent process that it may exit. */
+/** Tells the parent process that it may exit. A restarted process has none. */
 export function releaseStarter(): void {
+  if (!isInBackground()) return;
   process.send?.("listening");
   process.disconnect?.();
 }

@@ -56,6 +56,16 @@ class StartFiles implements ConfigurationFiles {
     return { stdin: Buffer.from(JSON.stringify(files)), env: { ...process.env, [passedVariable]: "1" } };
   }
 
+  /** A file that another process cannot read for itself; null if there is none. */
+  get unrepeatablePath(): string | null {
+    return this.#files.find(({ inode }) => inode === null)?.path ?? null;
+  }
+
+  /** The environment for a process that reads the files for itself. */
+  environmentWithoutFiles(): Environment {
+    return Object.fromEntries(Object.entries(process.env).filter(([name]) => name !== passedVariable));
+  }
+
   #currentFiles(): ReadFile[] {
     return this.#files.flatMap((file) =>
       file.inode === null ? file : (orNull(() => readFile(file.path, file.bytesMax), Error) ?? []),

@@ -7,10 +7,14 @@
 // It tells every node when the configuration file has other addresses to join:
 //
 //   JOIN=m1:6380,m2:6380
+//
+// Those are texts. The messages of a restart are records (host-restart.ts).
 
 import { usageError } from "../config/config-error.ts";
 import type { Siblings } from "../node/coordination/member.ts";
+import type { RestartedProcess } from "../server/restart/node-restart.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
+import { type HostOrder, obeyHost, restartedHost, type RestartedNode } from "./host-restart.ts";
 
 const hostedCommand = "run-node";
 const runningWord = "RUNNING=";
@@ -32,7 +36,7 @@ export function joinMessage(text: string): string {
 }
 
 /** Sends a message to a hosted node; false if that is exiting or has exited. */
-export function tellNode(node: Pick<Bun.Subprocess, "send">, message: string): boolean {
+export function tellNode(node: Pick<Bun.Subprocess, "send">, message: string | HostOrder): boolean {
   try {
     node.send(message);
     return true;
@@ -55,6 +59,9 @@ export interface HostLink {
   /** `callback` gets each new value of `join`. */
   readonly onJoin: (callback: (text: string) => void) => void;
   readonly onGone: (callback: () => void) => void;
+  /** A restart replaces the host, and with it all its nodes. */
+  readonly process: RestartedProcess;
+  readonly onRestart: (node: RestartedNode) => void;
 }
 
 /** The link for a command line that begins with `hostedWords`, else null. Throws ConfigError if no host has started this process. */
@@ -72,6 +79,8 @@ export function hostLinkOf(argv: readonly string[]): HostLink | null {
         if (String(message).startsWith(joinWord)) callback(String(message).slice(joinWord.length));
       }),
     onGone: (callback) => void process.on("disconnect", callback),
+    process: restartedHost(),
+    onRestart: obeyHost,
   };
 }
 

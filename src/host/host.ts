@@ -6,10 +6,11 @@ import type { Clock, Timer } from "../base/clock.ts";
 import { saysServing } from "../server/supervised-status.ts";
 import { statusLine, type Supervisor } from "../server/supervision.ts";
 import { runningMessage } from "./host-link.ts";
+import type { HostOrder } from "./host-restart.ts";
 import { HostedNode, type HostedNodeOptions } from "./hosted-node.ts";
 import type { PlannedNode } from "./plan.ts";
 
-export interface HostOptions extends Pick<HostedNodeOptions, "command"> {
+export interface HostOptions extends Pick<HostedNodeOptions, "command" | "requested"> {
   readonly nodes: readonly PlannedNode[];
   readonly clock: Clock;
   readonly logger: Logger;
@@ -62,6 +63,11 @@ export class Host {
   /** Passes a signal on to all nodes. */
   signal(name: "SIGHUP" | "SIGINT" | "SIGTERM"): void {
     for (const node of this.#nodes) node.signal(name);
+  }
+
+  /** Passes a step of a restart on to all nodes. */
+  order(order: HostOrder): void {
+    for (const node of this.#nodes) node.order(order);
   }
 
   /** `textOf` gives the new value of `join` for the node with an index. */

@@ -12,6 +12,7 @@ import {
 import { startFiles } from "../config/start-files.ts";
 import { lastingOffset } from "../server/start-failure.ts";
 import { joinMessage, tellNode } from "./host-link.ts";
+import type { HostOrder, NodeRequest } from "./host-restart.ts";
 import { type PlannedNode, withJoin } from "./plan.ts";
 
 export interface HostedNodeOptions {
@@ -24,6 +25,8 @@ export interface HostedNodeOptions {
   readonly print: (line: string) => void;
   /** Called when the node has reported its state, or has exited. */
   readonly changed: () => void;
+  /** Gets the node's requests about a restart. */
+  readonly requested: (request: NodeRequest, answer: (order: HostOrder) => void) => void;
 }
 
 const pauseMinMs = 1000;
@@ -74,7 +77,10 @@ export class HostedNode {
         ...startFiles.forChild(),
         stdout: "pipe",
         stderr: "pipe",
-        ipc: (message) => this.#hear(String(message)),
+        ipc: (message: string | NodeRequest, sender) =>
+          typeof message === "string"
+            ? this.#hear(message)
+            : this.#options.requested(message, (order) => void tellNode(sender, order)),
       });
       this.#child = child;
       void this.#follow(child);
@@ -85,9 +91,19 @@ export class HostedNode {
 
   /** Forwards a signal. After one that stops the node, it is not restarted. */
   signal(name: "SIGHUP" | "SIGINT" | "SIGTERM"): void {
-    if (name !== "SIGHUP") this.#isStopping = true;
     this.#child?.kill(name);
-    if (!this.#isStopping || this.#restart === null) return;
+    if (name !== "SIGHUP") this.#stayStopped();
+  }
+
+  /** Passes on a step of a restart, also to a node that does not listen yet. */
+  order(order: HostOrder): void {
+    if (this.#child !== null) tellNode(this.#child, order);
+    if (order.kind === "stop") this.#stayStopped();
+  }
+
+  #stayStopped(): void {
+    this.#isStopping = true;
+    if (this.#restart === null) return;
     this.#restart.cancel();
     this.#restart = null;
     this.#endWith(0);

@@ -13,12 +13,14 @@ import { LineOutput } from "../server/log/line-output.ts";
 import { openLog } from "../server/log/process-log.ts";
 import { StandardError } from "../server/log/standard-error.ts";
 import { PidFile, pidFilePath } from "../server/pid-file.ts";
+import { OwnExecutable } from "../server/restart/own-executable.ts";
 import { lastingExitStatus } from "../server/start-failure.ts";
-import { notifySystemd, statusLine } from "../server/supervision.ts";
+import { notifySystemd, pauseForUpstart, statusLine } from "../server/supervision.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { explainedMessage } from "../storage/disk/explanation.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { StorageError } from "../storage/errors.ts";
+import { HostRestart } from "./host-restart.ts";
 import { Host, type HostOptions } from "./host.ts";
 import { withMemberMarks } from "./member-marks.ts";
 import { joinOf, type PlannedNode, planNodes } from "./plan.ts";
@@ -45,14 +47,19 @@ export function serveSeveral(options: SeveralOptions): void {
   const { file, logger } = openLog({ config, clock: systemClock, standardError, isInBackground });
   const pidFile = new PidFile(pidFilePath(config, isInBackground), logger);
   let isWaitedFor = isInBackground;
-  const host = new Host({
+  const restart = new HostRestart({
+    executable: new OwnExecutable({ argv: options.argv, config, logger, isInBackground }),
+    orderAll: (order) => host.order(order),
+  });
+  const host: Host = new Host({
     ...options,
     nodes: withMemberMarks({ root: resolve(config.get("dir")), nodes, disk, clock: systemClock, logger }),
     clock: systemClock,
     logger,
     writeLine: (line) => file.write(line),
     notify: notifySystemd,
-    pause: () => process.kill(process.pid, "SIGSTOP"),
+    pause: pauseForUpstart,
+    requested: (request, answer) => restart.handle(request, answer),
     listening:
       listening === null
         ? null
@@ -62,6 +69,7 @@ export function serveSeveral(options: SeveralOptions): void {
             listening();
           },
     ended: (status, lastWords, needsOperator) => {
+      restart.replaceIfBegun(() => file.flush());
       logger.notice("All nodes have exited, bye bye...");
       if (status !== 0 && isWaitedFor) LineOutput.over(standardErrorFd).write(`vlot: ${lastWords}\n`);
       if (status !== 0 && options.supervisor === "systemd") notifySystemd(statusLine(lastWords));
@@ -79,6 +87,7 @@ export function serveSeveral(options: SeveralOptions): void {
     process.on(name, () => {
       logger.notice(`Received ${name}, forwarded to all nodes`);
       if (options.supervisor === "systemd") notifySystemd("STOPPING=1\n");
+      restart.forbid();
       host.signal(name);
     });
   process.on("SIGHUP", () => {
@@ -95,7 +104,11 @@ export function serveSeveral(options: SeveralOptions): void {
   host.start();
 }
 
-function plannedNodes({ argv, config }: SeveralOptions, disk: SystemDisk): readonly PlannedNode[] {
+/** Throws ConfigError. */
+export function plannedNodes(
+  { argv, config }: Pick<SeveralOptions, "argv" | "config">,
+  disk: SystemDisk,
+): readonly PlannedNode[] {
   try {
     return planNodes(argv, config, disk);
   } catch (error) {

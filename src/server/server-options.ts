@@ -5,6 +5,7 @@ import type { Logger } from "../base/logger.ts";
 import type { ChangesPort } from "../engine/ports/changes-port.ts";
 import type { PeerHello } from "../engine/ports/client-port.ts";
 import type { ClusterPort, CommonClusterPort } from "../engine/ports/cluster-port.ts";
+import type { RestartPort } from "../engine/ports/restart-port.ts";
 import type { CommandTable } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
 import type { StatusSource } from "../node/status.ts";
@@ -40,6 +41,8 @@ export interface ServerOptions {
   readonly unblock: (client: Client, how: "timeout" | "error", done: (hasWaited: boolean) => void) => void;
   readonly pause: Pause;
   readonly shutdown: Shutdown;
+  /** Left out if the process cannot restart itself. */
+  readonly restart?: RestartPort | undefined;
   /** Default: the memory of this process. */
   readonly memory?: Memory;
   /** Default: the machine of this process. */

@@ -13,6 +13,7 @@ import type { CommandDurations, LatencyPort, SlowLogPort } from "../engine/ports
 import type { RedisReplicaPort, SyncRequest } from "../engine/ports/redis-replicas.ts";
 import type { BufferLimits } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import type { RestartPort } from "../engine/ports/restart-port.ts";
 import type {
   MemoryFigures,
   ServerPort,
@@ -363,6 +364,10 @@ export class Server implements ServerPort, ClientHost {
   shutdown(request: ShutdownRequest): void {
     const { now, aborted } = request;
     this.#options.shutdown.start({ reason: "User requested shutdown", now, aborted });
+  }
+
+  get restart(): RestartPort | null {
+    return this.#options.restart ?? null;
   }
 
   abortShutdown(): boolean {

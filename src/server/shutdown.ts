@@ -39,6 +39,8 @@ export interface ShutdownStart {
   readonly now: boolean;
   /** Tells the client that asked, which waits for the end, that there is none; null when no client did. */
   readonly aborted: (() => void) | null;
+  /** The node will start again at once, unless a plain shutdown is requested too. */
+  readonly isRestart?: true;
 }
 
 const drainCheckMs = 50;
@@ -52,6 +54,7 @@ export class Shutdown {
   /** Tells a late answer to an aborted attempt from one to the current. */
   #attempt = 0;
   #now = false;
+  #isRestart = false;
   #drainUntilMs = 0;
   #drainAtLeastUntilMs = 0;
   #timer: Timer | null = null;
@@ -65,8 +68,14 @@ export class Shutdown {
     return this.#phase !== "running";
   }
 
+  /** A shutdown is under way or done, and all requests for it were for a restart. */
+  get isRestart(): boolean {
+    return this.isUnderWay && this.#isRestart;
+  }
+
   /** Starts to shut down; asked again while that goes on, it can only become faster. */
   start(request: ShutdownStart): void {
+    this.#isRestart = request.isRestart === true && (this.#isRestart || !this.isUnderWay);
     if (this.#phase === "ended") return;
     if (request.aborted !== null) this.#aborted.push(request.aborted);
     if (request.now) this.#now = true;
@@ -165,7 +174,7 @@ const exitStatus = { SIGINT: 130, SIGTERM: 143 } as const;
 export function handleSignals(ports: SignalPorts): () => void {
   const { logger, shutdown, hangUp, exit } = ports;
   const end = (signal: "SIGINT" | "SIGTERM"): void => {
-    if (shutdown.isUnderWay) {
+    if (shutdown.isUnderWay && !shutdown.isRestart) {
       logger.warning("You insist... exiting now.");
       exit(exitStatus[signal]);
       return;

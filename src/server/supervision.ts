@@ -6,6 +6,7 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
+import { restartState } from "../config/restart-state.ts";
 import { platform } from "../platform/platform.ts";
 
 /** `host`: the process that runs this node beside others (host/host.ts), which gets the same notifications as systemd. */
@@ -135,6 +136,11 @@ export class Supervision {
     this.#timeoutAtMs = nowMs + timeoutMs;
     return [`EXTEND_TIMEOUT_USEC=${timeoutMs * 1000}`];
   }
+}
+
+/** Stops this process until upstart continues it. Upstart does that only once, so not after a restart. */
+export function pauseForUpstart(): void {
+  if (restartState() === null) process.kill(process.pid, "SIGSTOP");
 }
 
 /** Sends lines to systemd; false when they were not taken. */

@@ -63,7 +63,10 @@ test("vlot@.service is vlot.service for one of several", () => {
 });
 
 test("vlot-gateway.service has the sandbox of vlot.service", () => {
-  const sandbox = read("vlot.service").split("# Sandboxing.")[1];
+  // A gateway never runs a new executable, so it may run only the file.
+  const sandbox = read("vlot.service")
+    .split("# Sandboxing.")[1]
+    .replace(/^#.*\n(ExecPaths=\S+\/) /m, "$1vlot ");
   expect(read("vlot-gateway.service")).toEndWith(`# Sandboxing.${sandbox}`);
 });
 

@@ -57,6 +57,19 @@ describe("SHUTDOWN", () => {
     }
   });
 
+  test("it turns a restart into an exit, and no later restart undoes that", async () => {
+    serving = new Serving();
+    serving.cluster.outcome = null;
+    const { shutdown } = serving;
+    const restart = { reason: "Restart requested", now: false, aborted: null, isRestart: true } as const;
+    shutdown.start(restart);
+    expect(shutdown.isRestart).toBe(true);
+    (await serving.connect()).send("SHUTDOWN");
+    while (shutdown.isRestart) await Bun.sleep(1);
+    shutdown.start(restart);
+    expect([shutdown.isUnderWay, shutdown.isRestart]).toEqual([true, false]);
+  });
+
   test("ABORT takes it back, and who asked for it gets Redis' error", async () => {
     serving = new Serving();
     serving.cluster.outcome = null;

@@ -259,6 +259,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "node/executable-memory.ts",
       "node/coordination/member.ts",
       "node/membership/new-node.ts",
+      "server/restart",
       "server/log/line-output.ts",
       "server/log/process-log.ts",
       "server/log/standard-error.ts",
@@ -275,8 +276,9 @@ export const rooms: Readonly<Record<string, Room>> = {
   "server-process.ts": { rooms: [...all, "host/host-link.ts", "serving-gateway.ts"], modules: [] },
   "serve.ts": { rooms: [...all, "server-process.ts", "serving-node.ts"], modules: ["node:*"] },
   "serve-gateway.ts": { rooms: [...all, "server-process.ts", "serving-gateway.ts"], modules: [] },
+  "check-restart.ts": { rooms: [...all, "host", "serve.ts", "server-process.ts"], modules: ["node:*"] },
   "main.ts": {
-    rooms: [...all, "cli", "host", "serve.ts", "serve-gateway.ts", "server-process.ts"],
+    rooms: [...all, "cli", "host", "check-restart.ts", "serve.ts", "serve-gateway.ts", "server-process.ts"],
     modules: ["node:*"],
   },
 };

@@ -1,6 +1,7 @@
 // The family of RAFT.* commands.
 
 import { gatewayCommand } from "./gateway.ts";
+import { restartCommand } from "./restart.ts";
 import { witnessCommands } from "./witness.ts";
 import type { Command } from "../../engine/command.ts";
 import { bootstrapCommands } from "./bootstrap.ts";
@@ -19,6 +20,7 @@ export const raftCommands: readonly Command[] = [
   ...snapshotCommands,
   ...bootstrapCommands,
   ...haltCommands,
+  restartCommand,
   slotSizesCommand,
   ...witnessCommands,
 ];

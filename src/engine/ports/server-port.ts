@@ -7,6 +7,7 @@ import type { ChangesPort } from "./changes-port.ts";
 import type { ClientPort, PeerHello, SubscriptionKind } from "./client-port.ts";
 import type { CommandDurations, LatencyPort, SlowLogPort, TrafficPort } from "./diagnosis-ports.ts";
 import type { RedisReplicaPort } from "./redis-replicas.ts";
+import type { RestartPort } from "./restart-port.ts";
 import type { DatabaseFigures } from "./shards-port.ts";
 import type { SliceScheduler } from "../../base/slice-scheduler.ts";
 
@@ -61,6 +62,8 @@ export interface ServerPort {
   shutdown(request: ShutdownRequest): void;
   /** Takes back a shutdown that has not ended; false when none is under way. */
   abortShutdown(): boolean;
+  /** Null if the process cannot restart itself. */
+  readonly restart: RestartPort | null;
 }
 
 /** The ACL users and permissions on this node: those of the applied state, plus the node's own passwords. */

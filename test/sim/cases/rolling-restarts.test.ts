@@ -58,6 +58,14 @@ for (const option of ["no", "yes"])
     expect(replies).toEqual(["1", "1", "0"]);
   });
 
+test("with leave-on-shutdown, a node that stops for a restart stays a member", () => {
+  const world = threeNodes({ "leave-on-shutdown": "yes" });
+  const follower = world.machines.find((machine) => machine !== world.leader);
+  follower.process.stopForRestart();
+  world.runUntil("the exit", () => !follower.isRunning);
+  expect(new Talk(world, world.leader.name).ask("RAFT.INFO")[0]).toContain("num_voting_nodes:3");
+});
+
 test("a node without a leader exits although a write is open, and takes commands again if that is aborted", () => {
   const world = threeNodes({ standalone: "yes" });
   const { leader } = world;

@@ -239,6 +239,13 @@ export class VirtualProcess implements Station {
     this.run(() => this.server.shutdown({ now: false, aborted: () => undefined }));
   }
 
+  /** The shutdown with which RAFT.RESTART begins. */
+  stopForRestart(): void {
+    this.#isTerminating = true;
+    const request = { reason: "Restart requested", now: false, aborted: null, isRestart: true } as const;
+    this.run(() => this.#serving.shutdown.start(request));
+  }
+
   /** Nothing of it runs any more. */
   die(): void {
     this.#alive = false;

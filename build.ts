@@ -1,6 +1,8 @@
 // Compiles vlot into one executable.
 //
 //     bun build.ts                        dist/vlot for this machine
+//     bun build.ts --release              dist/release, from which install.sh installs; with --target, for one platform
+//     bun build.ts --trim                 without the parts of Bun that vlot does not call, as in a release
 //     bun build.ts --target all           dist/vlot-<platform> for every platform, and dist/SHA256SUMS
 //     bun build.ts --target linux-arm64   one of them
 //     bun build.ts --package              and what of it has a name in Debian as a package for Debian and Ubuntu
@@ -108,16 +110,24 @@ const flags = minimist<{
   level?: string;
   program?: string;
   package: boolean;
-}>(Bun.argv.slice(2), { string: ["target", "entry", "output", "level", "program"], boolean: ["package"] });
-const output = flags.output ?? join(import.meta.dir, "dist");
+  release: boolean;
+  trim: boolean;
+}>(Bun.argv.slice(2), {
+  string: ["target", "entry", "output", "level", "program"],
+  boolean: ["package", "release", "trim"],
+});
+const output = flags.output ?? join(import.meta.dir, "dist", flags.release ? "release" : "");
 const temporary = mkdtempSync(join(tmpdir(), "vlot-build-"));
-const status = await run(flags.target ?? "host", flags.entry ?? join(import.meta.dir, "src", "main.ts"));
+const status = await run(
+  flags.target ?? (flags.release ? "all" : "host"),
+  flags.entry ?? join(import.meta.dir, "src", "main.ts"),
+);
 rmSync(temporary, { recursive: true });
 process.exit(status);
 
 async function run(target: string, entry: string): Promise<number> {
   mkdirSync(output, { recursive: true });
-  if (target === "host") {
+  if (target === "host" && !flags.release) {
     const file = flags.program ?? join(output, "vlot");
     if (flags.program === undefined && !(await compile(entry, null, file))) return 1;
     if (flags.package) writePackage(file, `${process.platform}-${process.arch}`);
@@ -128,6 +138,7 @@ async function run(target: string, entry: string): Promise<number> {
     console.error(`unknown target '${target}': host, all, ${Object.keys(platforms).join(", ")}`);
     return 2;
   }
+  if (flags.release) return (await writeRelease(wanted, entry)) ? 0 : 1;
   const files = wanted.map((platform) => join(output, `vlot-${platform}`));
   for (const [index, platform] of wanted.entries()) {
     const file = files[index] ?? "";
@@ -164,6 +175,8 @@ async function compile(entry: string, platform: Platform | null, file: string): 
       compile: {
         ...(platform === null ? {} : { target: platforms[platform] }),
         outfile: fresh,
+        // An experimental option, which Bun's types lack. Search divides Chinese text into words with the data of its locale.
+        ...((flags.trim || flags.release) && { trim: { locales: ["en", "zh"] } }),
         // Otherwise the server would take orders from whatever directory it is started in.
         autoloadDotenv: false,
         autoloadBunfig: false,
@@ -215,6 +228,50 @@ function checksumLine(file: string): string {
   return `${createHash("sha256").update(readFileSync(file)).digest("hex")}  ${basename(file)}\n`;
 }
 
+function source(name: string): string {
+  return readFileSync(join(import.meta.dir, name), "utf8");
+}
+
+// ── The release folder ──────────────────────────────────────────────────────────────────────────────────────────────
+
+/** A web server may offer the folder meanwhile, so SHA256SUMS is written last: until then, install.sh refuses the files that have changed. */
+async function writeRelease(wanted: readonly Platform[], entry: string): Promise<boolean> {
+  const files: string[] = [];
+  const write = (name: string, content: string | Uint8Array): void => {
+    files.push(join(output, name));
+    writeFileSync(join(output, name), content);
+  };
+  for (const platform of wanted.filter((name) => !name.includes("baseline"))) {
+    const file = flags.program ?? join(temporary, `vlot-${platform}`);
+    if (flags.program === undefined && !(await compile(entry, platform, file))) return false;
+    const xz = Bun.spawnSync(["xz", "--stdout", "--threads=0", `-${flags.level ?? 6}`, file], {
+      stderr: "inherit",
+    });
+    if (!xz.success) return false;
+    write(`vlot-${platform}.xz`, xz.stdout);
+    console.log(`compressed vlot-${platform}.xz (${(xz.stdout.length / 1e6).toFixed(0)} MB)`);
+    const debian = platform in debianNames ? writePackage(file, platform) : null;
+    if (debian !== null) files.push(debian);
+  }
+  const serviceFiles = [
+    "vlot.service",
+    "vlot@.service",
+    "vlot-gateway.service",
+    "vlot.conf",
+    "vlot.logrotate",
+    "debian/postrm",
+  ];
+  write(
+    "vlot-service.tar.gz",
+    packed(serviceFiles.map((name) => [name, 0o644, source(`docs/deploy/${name}`)])),
+  );
+  write("install.sh", source("docs/deploy/install.sh"));
+  write("LICENSES", licences());
+  writeFileSync(join(output, "SHA256SUMS"), files.map(checksumLine).join(""));
+  console.log(`wrote the release ${vlotVersion} to ${relative(process.cwd(), output)}`);
+  return true;
+}
+
 // ── The package for Debian and Ubuntu ───────────────────────────────────────────────────────────────────────────────
 //
 // An archive of `ar` with three members: the version of the format, what there is to know and to do, and the files. It neither starts nor
@@ -223,12 +280,13 @@ function checksumLine(file: string): string {
 /** A path that ends in a slash is a directory. */
 type PackedFile = readonly [path: string, mode: number, content: string | Uint8Array];
 
-/** Packs `executable`; says so where Debian does not have the platform. */
-function writePackage(executable: string, platform: string): void {
+/** Packs `executable`, and returns the package's path; says so and returns null where Debian does not have the platform. */
+function writePackage(executable: string, platform: string): string | null {
   const architecture = debianNames[platform];
-  if (architecture === undefined)
-    return console.log(`skipped the package: Debian has no architecture for ${platform}`);
-  const source = (name: string): string => readFileSync(join(import.meta.dir, name), "utf8");
+  if (architecture === undefined) {
+    console.log(`skipped the package: Debian has no architecture for ${platform}`);
+    return null;
+  }
   const unit = (name: string): string =>
     source(`docs/deploy/${name}`).replaceAll("/usr/local/bin/", "/usr/bin/");
   const program = readFileSync(executable);
@@ -283,6 +341,7 @@ function writePackage(executable: string, platform: string): void {
   const file = join(output, name);
   writeFileSync(file, Buffer.concat([Buffer.from("!<arch>\n"), ...members]));
   console.log(`packed ${relative(process.cwd(), file)}`);
+  return file;
 }
 
 /** The files, which all belong to root, as a compressed archive of `tar`. */

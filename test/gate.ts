@@ -93,7 +93,7 @@ const stages: readonly Stage[] = [
     name,
     run: () => check(["test/sim/simulate.ts", ...args], withinRunner),
   })),
-  { name: "build", run: () => check(["build.ts"]) },
+  { name: "build", run: () => check(["build.ts", "--trim"]) },
   {
     name: "integration",
     run: () =>

@@ -4,7 +4,9 @@ name: vlot
 
 x-options: &options
   VLOT_REQUIREPASS: ${VLOT_REQUIREPASS:?set it to the password for clients}
-  VLOT_CLUSTER_PASSWORD: ${VLOT_CLUSTER_PASSWORD:?set it to another password, for the nodes}
+  # The nodes need one of these. The token, from `vlot token`, also encrypts their links.
+  VLOT_CLUSTER_TOKEN: ${VLOT_CLUSTER_TOKEN:-}
+  VLOT_CLUSTER_PASSWORD: ${VLOT_CLUSTER_PASSWORD:-}
   VLOT_JOIN: vlot-1:6379,vlot-2:6379,vlot-3:6379
   VLOT_BOOTSTRAP_EXPECT: "3"
   VLOT_FOLLOWER_MODE: standalone

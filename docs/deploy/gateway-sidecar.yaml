@@ -30,10 +30,9 @@ spec:
               value: vlot-0.vlot-nodes.$(NAMESPACE):6379,vlot-1.vlot-nodes.$(NAMESPACE):6379,vlot-2.vlot-nodes.$(NAMESPACE):6379
             - { name: VLOT_BIND, value: 127.0.0.1 }
             - { name: VLOT_METRICS_PORT, value: "9121" }
-            - { name: VLOT_GATEWAY_USER, value: gateway }
-            - name: VLOT_GATEWAY_PASSWORD
+            - name: VLOT_GATEWAY_TOKEN
               valueFrom:
-                secretKeyRef: { name: vlot-gateway, key: password }
+                secretKeyRef: { name: vlot-gateway, key: token }
           # The application starts when this succeeds. An httpGet probe cannot reach the loopback address.
           startupProbe:
             exec:

@@ -33,7 +33,7 @@ test("the Containerfile and compose.yml set options, and are standalone for appl
   const image = [...read("Containerfile").matchAll(/(VLOT_\w+)=(\S+)/g)].map(
     ([, name = "", value = ""]) => [name, value] as const,
   );
-  const { services } = Bun.YAML.parse(read("compose.yml")) as {
+  const { services } = Bun.YAML.parse(read("compose.yml").replaceAll(/\$\{\w+:-\}/g, '""')) as {
     services: Record<string, { environment: Record<string, string> }>;
   };
   const all = [image, ...Object.values(services).map(({ environment }) => Object.entries(environment))];

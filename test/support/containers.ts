@@ -121,7 +121,10 @@ interface ComposeService {
 
 /** The services of compose.yml, in the image of the Containerfile. `variables` are interpolated, and added to each environment. */
 export function composeServices(place: Place, variables: Readonly<Record<string, string>>): Container[] {
-  const text = read("compose.yml").replaceAll(/\$\{(\w+):\?[^}]*\}/g, (_, name: string) => variables[name]!);
+  const text = read("compose.yml").replaceAll(
+    /\$\{(\w+):[?-][^}]*\}/g,
+    (_, name: string) => variables[name] ?? '""',
+  );
   const { services } = Bun.YAML.parse(text) as { services: Record<string, ComposeService> };
   const image = [...read("Containerfile").matchAll(/ ([A-Z_]+)=(\S+)/g)].map(([, ...variable]) => variable);
   return Object.entries(services).map(([host, { environment, healthcheck, volumes }]) => {

@@ -21,7 +21,7 @@ export interface EnvVariable {
   readonly value?: string;
   readonly valueFrom?: {
     readonly fieldRef?: { readonly fieldPath: string };
-    readonly secretKeyRef?: { readonly name: string; readonly key: string };
+    readonly secretKeyRef?: { readonly name: string; readonly key: string; readonly optional?: true };
   };
 }
 
@@ -110,13 +110,15 @@ export function expand(text: string, variables: Readonly<Record<string, string>>
 export function environmentOf(
   container: PodContainer,
   pod: string,
-  secretOf: (name: string, key: string) => string,
+  secretOf: (name: string, key: string) => string | undefined,
 ): Record<string, string> {
   const fields: Record<string, string> = { "metadata.name": pod, "metadata.namespace": chartNamespace };
   const env: Record<string, string> = {};
   for (const { name, value = "", valueFrom: { fieldRef, secretKeyRef } = {} } of container.env) {
-    if (secretKeyRef !== undefined) env[name] = secretOf(secretKeyRef.name, secretKeyRef.key);
-    else env[name] = fieldRef === undefined ? expand(value, env) : (fields[fieldRef.fieldPath] ?? "");
+    const plain = fieldRef === undefined ? expand(value, env) : (fields[fieldRef.fieldPath] ?? "");
+    const text = secretKeyRef === undefined ? plain : secretOf(secretKeyRef.name, secretKeyRef.key);
+    if (text !== undefined) env[name] = text;
+    else if (secretKeyRef?.optional !== true) throw new Error(`the Secret has no entry for ${name}`);
   }
   return env;
 }

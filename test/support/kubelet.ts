@@ -3,7 +3,7 @@
 
 import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { vlotExecutable } from "./executable.ts";
+import { imageExecutable } from "./executable.ts";
 import { chartNamespace } from "./helm.ts";
 import type { ApiServer } from "./kubernetes.ts";
 import type { Place } from "./scenario.ts";
@@ -84,16 +84,19 @@ export class Kubelet {
       await this.#mount(pod, root);
       const variables = Object.fromEntries(env.map(({ name, value }) => [name, inRoot(value)]));
       const log = openSync(this.#logPath, "a");
-      const child = Bun.spawn([vlotExecutable(), ...command.slice(1).map(inRoot)], {
-        env: {
-          ...variables,
-          KUBERNETES_SERVICE_HOST: "127.0.0.1",
-          KUBERNETES_SERVICE_PORT: String(this.#api.port),
+      const child = Bun.spawn(
+        [imageExecutable(join(this.#place.folder, "image")), ...command.slice(1).map(inRoot)],
+        {
+          env: {
+            ...variables,
+            KUBERNETES_SERVICE_HOST: "127.0.0.1",
+            KUBERNETES_SERVICE_PORT: String(this.#api.port),
+          },
+          cwd: root,
+          stdout: log,
+          stderr: log,
         },
-        cwd: root,
-        stdout: log,
-        stderr: log,
-      });
+      );
       this.#processes.set(uid, this.#place.adopt(child));
     }
     const { exitCode } = this.#processes.get(uid)!;

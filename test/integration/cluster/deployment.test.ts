@@ -14,10 +14,12 @@ import { long } from "../../support/long-tests.ts";
 import { RespClient, type RespClientOptions } from "../../support/resp-client.ts";
 import { minioPath, S3Server } from "../../support/s3-server.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
+import { newToken } from "../../support/tokens.ts";
 import { until } from "../../support/until.ts";
 
 const password = "secret";
 const passwords = { VLOT_REQUIREPASS: password, VLOT_CLUSTER_PASSWORD: "another" };
+const withoutToken = { vlot: { password, "cluster-password": passwords.VLOT_CLUSTER_PASSWORD } };
 const keys = Array.from({ length: 20 }, (_, at) => `key:${at}`);
 const pairs = keys.flatMap((key) => [key, key]);
 
@@ -46,7 +48,7 @@ class Release {
     const { cert, key } = this.#authority.issue("node");
     const files = Object.entries({ "tls.crt": cert, "tls.key": key, "ca.crt": this.#authority.ca });
     this.#secrets = {
-      vlot: { password, "cluster-password": passwords.VLOT_CLUSTER_PASSWORD },
+      vlot: { password, "cluster-token": newToken() },
       "vlot-tls": Object.fromEntries(files.map(([name, path]) => [name, readFileSync(path, "utf8")])),
       "vlot-archive-key": { "archive.key": `${"5a".repeat(32)}\n` },
       ...secrets,
@@ -157,7 +159,7 @@ async function restoresFromArchive(release: Release, url: string): Promise<void>
 
 describe.skipIf(helmPath === null)("the chart", () => {
   scenario("pods that are scaled away leave no voters behind, and can come back", async (place) => {
-    const release = new Release(place, { replicas: 5, tls: { enabled: true } });
+    const release = new Release(place, { replicas: 5, tls: { enabled: true } }, withoutToken);
     const pods = release.start(0, 1, 2, 3, 4);
     const [first, last] = [release.pods.port(0), release.pods.port(4)];
     await release.hasVoters(5);
@@ -267,7 +269,10 @@ describe.skipIf(helmPath === null)("the chart", () => {
 });
 
 long(scenario)("the services of compose.yml form a cluster, and pass their health checks", async (place) => {
-  const services = new Containers(place, composeServices(place, passwords));
+  const services = new Containers(
+    place,
+    composeServices(place, { VLOT_REQUIREPASS: password, VLOT_CLUSTER_TOKEN: newToken() }),
+  );
   for (const at of [0, 1, 2]) services.start(at);
   for (const at of [0, 1, 2]) await until("health", async () => (await services.probe(at)) === 0);
   expect(await call(services.port(0), { password }, "MSET", ...pairs)).toBe("OK");

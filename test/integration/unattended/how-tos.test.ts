@@ -1,35 +1,50 @@
 // The commands of docs/two-machines.md and the cloud-init file of docs/virtual-machines.md, as they stand on those pages. Only host names,
-// ports, directories and timeouts differ.
+// ports, directories and timeouts differ. The nodes are started with the options that install.sh would write; ../cluster/release.test.ts runs it.
 
 import { expect } from "bun:test";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readPages } from "../../docs/pages.ts";
+import { readPages, root } from "../../docs/pages.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { LoadBalancer } from "../../support/load-balancer.ts";
 import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
+import { newToken } from "../../support/tokens.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
 import { untilField, untilServes, untilVoters } from "../../support/witness-site.ts";
 
 const pages = readPages();
+const token = newToken();
+const packagedOptions = readFileSync(join(root, "docs/deploy/vlot.conf"), "utf8").replace(/^logfile .*/m, "");
 
 function blockOf(page, firstLine) {
   return pages.find(({ path }) => path === page).blocks.find(({ lines }) => lines[0] === firstLine).lines;
 }
 
-/** The variables and the arguments of each `vlot` in the block for the machines `where`, with the `replacements` of some words. */
-function commandsOf(page, where, replacements) {
-  const [, exports, ...commands] = blockOf(page, `# On your own machines: ${where}`);
-  const [keyword, ...variables] = exports.split(" ");
-  expect([keyword, ...new Set(commands.map((line) => line.split(" ")[0]))]).toEqual(["export", "vlot"]);
+/** The variables of the first line, and the arguments that each further line gives to vlot, with the `replacements` of some words. */
+function commandsIn([exports, ...commands], replacements) {
+  const [keyword, ...variables] = exports.replace("vlot_cluster_...", token).split(" ");
+  const start = /^(vlot|curl -fsSL \$RELEASE\/install.sh \| sh -s -- --from \$RELEASE) /;
+  expect([keyword, commands.filter((line) => !start.test(line))]).toEqual(["export", []]);
   const replaced = (line) => line.replace(/[^ ,]+/g, (word) => replacements[word] ?? word);
   return {
     env: Object.fromEntries(variables.map((variable) => variable.split("="))),
-    commands: commands.map((line) => replaced(line).split(" ").slice(1)),
+    commands: commands.map((line) => replaced(line.replace(start, "")).split(" ")),
   };
+}
+
+function commandsOf(page, where, replacements) {
+  return commandsIn(blockOf(page, `# On your own machines: ${where}`).slice(1), replacements);
+}
+
+async function startInstalled(place, name, port, { env, commands: [flags] }) {
+  const configFile = join(place.folder, `${name}.conf`);
+  writeFileSync(configFile, packagedOptions);
+  const node = new VlotProcess(place, { name, port, configFile, flags, env, password: env.VLOT_REQUIREPASS });
+  await node.start();
+  return node;
 }
 
 /** Runs the commands that check the cluster. The last one lists exactly these nodes. */
@@ -48,16 +63,7 @@ async function twoMachines(place) {
   const page = "docs/two-machines.md";
   const ports = Object.fromEntries(["m1", "m2", "m3", "w1"].map((name) => [name, freePorts(1)[0]]));
   const hosts = Object.fromEntries(Object.entries(ports).map(([name, port]) => [name, `127.0.0.1:${port}`]));
-  async function start(name, where) {
-    const { env, commands } = commandsOf(page, where, {
-      ...hosts,
-      "/var/lib/vlot": join(place.folder, name),
-    });
-    const password = env.VLOT_REQUIREPASS;
-    const node = new VlotProcess(place, { name, port: ports[name], flags: commands[0], env, password });
-    await node.start();
-    return node;
-  }
+  const start = (name, where) => startInstalled(place, name, ports[name], commandsOf(page, where, hosts));
   const nodes = await Promise.all([
     start("m1", "on m1 and m2"),
     start("m2", "on m1 and m2"),
@@ -91,18 +97,12 @@ long(scenario)("the witness is replaced by a data node as its page says", async 
 function identicalMachines(place) {
   const page = "docs/virtual-machines.md";
   const userData = Bun.YAML.parse(blockOf(page, "#cloud-config").join("\n"));
-  const [{ path, content }] = userData.write_files;
-  expect(path).toBe("/etc/vlot/vlot.conf");
   const balancer = new LoadBalancer(place);
-  const configFile = join(place.folder, "vlot.conf");
-  writeFileSync(configFile, content.replace("vlot.internal:6379", balancer.address));
-  const password = /^requirepass (.+)$/m.exec(content)[1];
   async function start(name) {
     const [port, metricsPort] = freePorts(2);
-    const flags = ["--metrics-port", String(metricsPort)];
-    const node = new VlotProcess(place, { name, port, configFile, flags, password });
+    const replacements = { "vlot.internal:6379": balancer.address, 9121: metricsPort };
+    const node = await startInstalled(place, name, port, commandsIn(userData.runcmd, replacements));
     const statusOf = async (probe) => (await fetch(`http://127.0.0.1:${metricsPort}/${probe}`)).status;
-    await node.start();
     await until("the health check", async () => (await statusOf("livez")) === 200);
     balancer.targetPorts.add(port);
     return Object.assign(node, { statusOf });

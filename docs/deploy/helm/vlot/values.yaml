@@ -40,7 +40,7 @@ storage:
   temporary: {}
 
 auth:
-  # An existing Secret with the password for clients and the one for nodes. Empty: it has the name of the StatefulSet.
+  # An existing Secret with the password for clients, and the entry cluster-token or else a password for the nodes. Empty: it has the name of the StatefulSet.
   secretName: ""
   passwordKey: password
   clusterPasswordKey: cluster-password

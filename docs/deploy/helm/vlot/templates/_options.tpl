@@ -37,7 +37,11 @@ Those of the value `options` are flags, so that a misspelled name is an error an
 - name: VLOT_REQUIREPASS
   valueFrom: { secretKeyRef: { name: {{ include "vlot.authSecret" . | quote }}, key: {{ quote .Values.auth.passwordKey }} } }
 - name: VLOT_CLUSTER_PASSWORD
-  valueFrom: { secretKeyRef: { name: {{ include "vlot.authSecret" . | quote }}, key: {{ quote .Values.auth.clusterPasswordKey }} } }
+  valueFrom: { secretKeyRef: { name: {{ include "vlot.authSecret" . | quote }}, key: {{ quote .Values.auth.clusterPasswordKey }}, optional: true } }
+{{- if not (has "cluster-token" (list .Values.auth.passwordKey .Values.auth.clusterPasswordKey)) }}
+- name: VLOT_CLUSTER_TOKEN
+  valueFrom: { secretKeyRef: { name: {{ include "vlot.authSecret" . | quote }}, key: cluster-token, optional: true } }
+{{- end }}
 - name: VLOT_ADDR
   value: "$(POD).{{ $nodes }}.$(NAMESPACE):6379"
 {{- /* Always the first three pods, so that scaling restarts no pod. */}}

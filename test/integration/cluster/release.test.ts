@@ -1,0 +1,158 @@
+// A release folder, and install.sh with it: the commands of docs/install.md and docs/gateway.md, and what must not be installed.
+
+import { afterAll, expect } from "bun:test";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { readPages, root } from "../../docs/pages.ts";
+import { vlotExecutable } from "../../support/executable.ts";
+import { freePorts } from "../../support/free-ports.ts";
+import { Lan, lanScenario } from "../../support/lan.ts";
+import { long } from "../../support/long-tests.ts";
+import { scenario } from "../../support/scenario.ts";
+import { newToken } from "../../support/tokens.ts";
+import { until } from "../../support/until.ts";
+
+const release = mkdtempSync(join(tmpdir(), "vlot-release-"));
+afterAll(() => rmSync(release, { recursive: true }));
+
+const platform = `linux-${process.arch}`;
+let build = null;
+
+function built() {
+  const flags = ["--release", "--target", platform, "--program", vlotExecutable(), "--level", "0"];
+  build ??= Bun.spawn([process.execPath, join(root, "build.ts"), ...flags, "--output", release], {
+    stdout: "ignore",
+  }).exited;
+  return build;
+}
+
+/** Returns the directory to give as ROOT. The daemons that start under it end with the test. */
+function rootFor(place, name) {
+  const folder = join(place.folder, name);
+  place.atEnd(() => {
+    for (const pidfile of ["vlot", "vlot-gateway"].map((service) => join(folder, `run/${service}.pid`)))
+      if (existsSync(pidfile)) process.kill(Number(readFileSync(pidfile, "utf8")), "SIGKILL");
+  });
+  return folder;
+}
+
+async function install(place, from, flags, env) {
+  const child = Bun.spawn(["sh", join(release, "install.sh"), "--from", from, ...flags], {
+    env: { ...process.env, ...env },
+    stderr: "pipe",
+  });
+  place.adopt(child);
+  const [output, errors] = await Promise.all([child.stdout.text(), child.stderr.text()]);
+  return { status: await child.exited, output, errors };
+}
+
+long(scenario)(
+  "install.sh installs nothing from a corrupt release, or with a wrong option",
+  async (place) => {
+    expect(await built()).toBe(0);
+    const ROOT = rootFor(place, "machine");
+    const refuses = async (from, flags, env, message) => {
+      const { status, errors } = await install(place, from, flags, { ROOT, ...env });
+      expect([status, errors, existsSync(ROOT)]).toEqual([1, expect.stringContaining(message), false]);
+    };
+    const copy = join(place.folder, "copy");
+    const cutOff = (bytes) => bytes.subarray(0, bytes.length / 2);
+    const flipped = (bytes) => bytes.with(99, bytes[99] ^ 1);
+    for (const [name, change] of [
+      [`vlot-${platform}.xz`, cutOff],
+      [`vlot-${platform}.xz`, flipped],
+      ["vlot-service.tar.gz", flipped],
+      ["SHA256SUMS", () => ""],
+    ]) {
+      cpSync(release, copy, { recursive: true });
+      writeFileSync(join(copy, name), change(readFileSync(join(copy, name))));
+      await refuses(copy, [], {}, "does not match SHA256SUMS");
+    }
+    await refuses(join(place.folder, "missing"), [], {}, "could not get");
+    await refuses(release, ["--maxmemroy", "1gb"], {}, "maxmemroy");
+    await refuses(release, ["--cluster-name", "a\nport 1"], {}, "line break");
+    await refuses(release, [], { VLOT_CLUSTER_TOKEN: newToken().slice(0, -2) }, "mistyped");
+
+    const script = readFileSync(join(release, "install.sh"));
+    for (let length = 0; length < script.length - 1; length += length < script.length - 40 ? 97 : 1) {
+      const stdin = script.subarray(0, length);
+      Bun.spawnSync(["sh", "-s", "--", "--from", release], { stdin, env: { ...process.env, ROOT } });
+    }
+    expect(existsSync(ROOT)).toBeFalse();
+  },
+);
+
+long(scenario)("install.sh writes options and secrets as they are, and keeps them later", async (place) => {
+  expect(await built()).toBe(0);
+  const ROOT = rootFor(place, "a machine");
+  const [port] = freePorts(1);
+  const password = String.raw`a "b" \n #$HOME 'c'`;
+  const unixsocket = join(place.folder, String.raw`a "b" \n #$HOME`);
+  const flags = [`--port=${port}`, "--bind", "127.0.0.1", "--init", "--unixsocket", unixsocket];
+  const first = await install(place, release, flags, { ROOT, VLOT_REQUIREPASS: password });
+  expect(first).toMatchObject({ status: 0, errors: "" });
+  const client = await place.connect(port, { password });
+  await until("a write", async () => (await client.ask("SET", "k", "v")) === "OK");
+  expect(await client.ask("CONFIG", "GET", "unixsocket")).toEqual(["unixsocket", unixsocket]);
+  const files = ["etc/vlot/vlot.conf", "etc/vlot/requirepass"].map((path) => join(ROOT, path));
+  expect(files.map((path) => statSync(path).mode & 0o777)).toEqual([0o640, 0o600]);
+
+  const texts = () => files.map((path) => readFileSync(path, "utf8"));
+  const inode = () => statSync(join(ROOT, "usr/local/bin/vlot")).ino;
+  const [textsBefore, inodeBefore] = [texts(), inode()];
+  const second = await install(place, release, ["--port", "1"], { ROOT, VLOT_REQUIREPASS: "other" });
+  expect(second).toMatchObject({ status: 0, output: expect.stringContaining("vlot restart") });
+  expect([texts(), inode() === inodeBefore, await client.ask("GET", "k")]).toEqual([textsBefore, false, "v"]);
+});
+
+/** Runs a block of a page on `machine`, with other values for its examples. */
+function runBlock(machine, ROOT, [page, where], replacements) {
+  const { blocks } = readPages().find(({ path }) => path === page);
+  let script = blocks.find(({ lines }) => lines[0].endsWith(where)).lines.join("\n");
+  for (const [example, value] of Object.entries(replacements)) script = script.replace(example, value);
+  return machine.run(["sh", "-ec", script], { ROOT, no_proxy: "*" });
+}
+
+long(lanScenario)(
+  "three machines and a gateway form an encrypted cluster with one command each",
+  async (place) => {
+    expect(await built()).toBe(0);
+    const { machines } = await Lan.make(place, 4);
+    const [nodes, application] = [machines.slice(0, 3), machines[3]];
+    const serve = `Bun.serve({ hostname: "${application.host}", port: 80, fetch: ({ url }) =>
+    new Response(Bun.file(${JSON.stringify(release)} + new URL(url).pathname)) }); console.log("ready")`;
+    const web = place.adopt(Bun.spawn([...application.net.prefix, process.execPath, "-e", serve]));
+    await web.stdout.getReader().read();
+    const hosts = nodes.map(({ host }) => host).join();
+    const common = { "https://files.example/vlot": `http://${application.host}` };
+    const roots = machines.map(({ name }) => rootFor(place, name));
+
+    const forNodes = { ...common, "vlot_cluster_...": newToken(), "m1,m2,m3": hosts };
+    for (const [at, machine] of nodes.entries()) {
+      const result = await runBlock(machine, roots[at], ["docs/install.md", "on m1, m2 and m3"], forNodes);
+      expect(result).toMatchObject({ status: 0, errors: "" });
+    }
+    const vlot = (...args) =>
+      nodes[0].run([join(roots[0], "usr/local/bin/vlot"), ...args], {
+        VLOT_CLUSTER_TOKEN_FILE: join(roots[0], "etc/vlot/cluster-token"),
+      });
+    expect(await vlot("wait", "--leader", "--timeout", "60")).toMatchObject({ status: 0 });
+    await until(
+      "two followers",
+      async () => (await vlot("status")).output.match(/ follower /g)?.length === 2,
+    );
+    expect((await vlot("cli", "127.0.0.1", "INFO", "server")).output).toContain("cluster_token_required:yes");
+
+    const token = (await vlot("token", "--gateway", "127.0.0.1")).output.trim();
+    const forGateway = { ...common, "vlot_gateway_...": token, "10.0.0.1,10.0.0.2,10.0.0.3": hosts };
+    const page = ["docs/gateway.md", "on the application's machine"];
+    expect(await runBlock(application, roots[3], page, forGateway)).toMatchObject({ status: 0, errors: "" });
+    await until("a write through the gateway", async () => {
+      const { output } = await application.vlot(["cli", "127.0.0.1", "SET", "k", "v"], {
+        VLOT_REQUIREPASS: "secret",
+      });
+      return output === "OK\n";
+    });
+  },
+);

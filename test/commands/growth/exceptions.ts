@@ -21,6 +21,7 @@ export const refused = {
     "script|debug acl|load acl|save replicaof slaveof module|load module|loadex module|unload cluster|bumpepoch cluster|delslots cluster|delslotsrange cluster|flushslots",
   "it needs another node or server":
     "failover migrate sentinel|failover raft.node raft.transfer_leader cluster|failover cluster|forget cluster|replicate cluster|meet cluster|count-failure-reports cluster|replicas cluster|slaves",
+  "it needs a process of its own": "raft.restart",
   "it needs several shards":
     "cluster|migration cluster|cancelslotmigrations cluster|migrateslots cluster|setslot cluster|pindb cluster|unpindb",
   "it needs a node without data, slots or a cluster":

@@ -57,6 +57,8 @@ export class TlsEntrance {
   #linesSinceMs = 0;
   #lines = 0;
   #lastOfTokens = { text: "", atMs: 0 };
+  /** Set while a connection is being upgraded, until its encrypted socket is known. */
+  #upgrading: Omit<Newcomer, "timer"> | null = null;
 
   constructor(options: EntranceOptions) {
     this.#options = options;
@@ -70,6 +72,7 @@ export class TlsEntrance {
         else void handlers.end?.(socket);
       },
       close: (socket) => {
+        this.#admitUpgraded(socket);
         this.#drop(socket, null);
         void handlers.close?.(socket);
       },
@@ -145,13 +148,24 @@ export class TlsEntrance {
     this.#drop(socket, null);
     socket.data = null;
     const { tokenId, upgrade } = entrance;
-    const encrypted = acceptHandshake(socket, upgrade, this.#handlers, { data: null, received: hello });
-    this.#admit(encrypted, { address: newcomer.address, tokenId });
     if (tokenId !== undefined && askedId !== tokenId)
       this.#tell(newcomer.address, otherTokenFault(askedId!, tokenId));
+    this.#upgrading = { address: newcomer.address, tokenId };
+    try {
+      this.#admitUpgraded(acceptHandshake(socket, upgrade, this.#handlers, { data: null, received: hello }));
+    } finally {
+      this.#upgrading = null;
+    }
+  }
+
+  /** Bytes that are no ClientHello end the handshake before `acceptHandshake` returns the encrypted socket, so its handlers call this too. */
+  #admitUpgraded(socket: ClientConnection): void {
+    if (this.#upgrading !== null) this.#admit(socket, this.#upgrading);
+    this.#upgrading = null;
   }
 
   #shookHands(socket: ClientConnection, isDone: boolean, error: Error | null): void {
+    this.#admitUpgraded(socket);
     // Bun's types do not say it: there may be none.
     const certificate: X509Certificate | undefined = isDone ? socket.getPeerX509Certificate() : undefined;
     const isCertified = certificate !== undefined && socket.authorized;
@@ -175,6 +189,7 @@ export class TlsEntrance {
 
   /** A TLS error on the connection, or an exception from one of our handlers. */
   #failed(socket: ClientConnection, error: Error): void {
+    this.#admitUpgraded(socket);
     if (!isTlsFault(error)) {
       void this.#options.handlers.error?.(socket, error);
       return;

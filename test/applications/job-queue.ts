@@ -149,11 +149,19 @@ export class JobQueue implements Application {
     letter.runs++;
     if (Date.now() < letter.dueAtMs) throw new Error(`${letter.id} was not due yet`);
     if (letter.children.length > 0) {
-      const values = Object.values(await job.getChildrenValues());
+      const values = Object.values(await this.#childrenValuesOf(job));
       expect(values.toSorted()).toEqual(letter.children.map((child) => `${child} sent`));
     }
     await Bun.sleep(5);
     return `${letter.id} sent`;
+  }
+
+  /** A failover can lose the reply of a read that was pipelined before a write. The error counts like any other, and the read is repeated. */
+  #childrenValuesOf(job: Job): Promise<object> {
+    return job.getChildrenValues().catch((error) => {
+      this.shift.note(error);
+      return job.getChildrenValues();
+    });
   }
 
   async #verify(): Promise<{ again: number }> {

@@ -1,5 +1,5 @@
 // The clock of a gateway. Its wall time is that by which the home's leader expires keys, so TIME and the ids of transactions do not depend on
-// the application's machine. The leader's time is known as an offset to the monotonic clock, so it goes on while there is no leader.
+// the application's machine. The leader's time is known as an offset to the monotonic clock, so it advances while there is no leader.
 
 import type { Clock, Timer } from "../base/clock.ts";
 import { isErrorReply, textsIn } from "../engine/slots/encoded-replies.ts";

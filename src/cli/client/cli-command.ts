@@ -56,7 +56,7 @@ export async function cli(args: Args, env: Environment): Promise<number> {
   return runner.run(session, [...command, ...last]);
 }
 
-/** Goes on after an error reply. Stops without a reply, because the later commands may depend on that one. */
+/** Continues after an error reply. Stops without a reply, because the later commands may depend on that one. */
 async function runLines(runner: CommandRunner, session: Session): Promise<number> {
   let status = 0;
   for await (const line of inputLines()) {

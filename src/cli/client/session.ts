@@ -152,7 +152,7 @@ export class Session {
       const results = reply.kind === "array" ? reply.items : [];
       for (const [at, result] of results.entries()) this.#record(transaction![at + 1]!, result);
     } else if (transaction !== null) {
-      // Redis refuses these two without queuing them, and the transaction goes on.
+      // Redis refuses these two without queuing them, and the transaction continues.
       if (name !== "multi" && name !== "watch") transaction.push(args);
     } else if (isDone) {
       if (name === "multi") this.#transaction = [args];

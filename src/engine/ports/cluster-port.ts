@@ -63,7 +63,7 @@ export interface ClusterPort {
   readonly hasCaughtUp: boolean;
   /** Empty while this node is healthy. */
   readonly problems: readonly Problem[];
-  /** The time by which keys expire, in milliseconds since 1970. It may differ from this machine's, and goes on without a leader. */
+  /** The time by which keys expire, in milliseconds since 1970. It may differ from this machine's, and also advances without a leader. */
   nowMs(): number;
   /** `NOCLUSTER …` or `LOADING …` while this node can take no part in the cluster's work, else null. */
   stateError(): string | null;

@@ -53,7 +53,7 @@ export class ClusterClock implements Clock {
     return Math.min(this.#isSkewed ? agreedMs : ownMs, this.#limitMs);
   }
 
-  /** As `wallMs`, but it goes on while no other voter reports. It must not stamp entries. */
+  /** As `wallMs`, but it advances while no other voter reports. It must not stamp entries. */
   estimatedMs(): number {
     return this.#limitMs === Infinity ? this.wallMs() : this.machine.wallMs() - this.#lastSkewMs;
   }

@@ -19,6 +19,9 @@ afterAll(() => rmSync(release, { recursive: true }));
 const platform = `linux-${process.arch}`;
 let build = null;
 
+const cutOff = (bytes) => bytes.subarray(0, bytes.length / 2);
+const flipped = (bytes) => bytes.with(99, bytes[99] ^ 1);
+
 function built() {
   const flags = ["--release", "--target", platform, "--program", vlotExecutable(), "--level", "0"];
   build ??= Bun.spawn([process.execPath, join(root, "build.ts"), ...flags, "--output", release], {
@@ -57,8 +60,6 @@ long(scenario)(
       expect([status, errors, existsSync(ROOT)]).toEqual([1, expect.stringContaining(message), false]);
     };
     const copy = join(place.folder, "copy");
-    const cutOff = (bytes) => bytes.subarray(0, bytes.length / 2);
-    const flipped = (bytes) => bytes.with(99, bytes[99] ^ 1);
     for (const [name, change] of [
       [`vlot-${platform}.xz`, cutOff],
       [`vlot-${platform}.xz`, flipped],

@@ -5,7 +5,7 @@ import type { Mutant } from "./mutant.ts";
 const bugs: readonly Omit<Mutant, "histories">[] = [
   {
     name: "copy-takes-address",
-    likelySeed: 3,
+    likelySeed: 23,
     summary: "a node at a new address is taken for the member, although that still answers",
     edits: [
       {
@@ -33,7 +33,7 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
   {
     name: "history-not-compared",
-    likelySeed: 61,
+    likelySeed: 10,
     summary: "a node follows a leader that lacks its committed entries",
     edits: [
       {
@@ -56,6 +56,7 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
   {
     name: "own-clock-stamps",
+    likelySeed: 11,
     summary: "a leader stamps entries by its own clock alone",
     edits: [
       {

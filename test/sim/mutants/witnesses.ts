@@ -50,6 +50,7 @@ export const witnesses: readonly Mutant[] = [
   },
   {
     name: "replacement-in-one-entry",
+    likelySeed: 3,
     summary:
       "a silent voter and its successor are swapped in one entry, so a partitioned voter can form a second majority",
     histories: "replacements",

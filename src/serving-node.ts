@@ -175,6 +175,7 @@ export class ServingNode {
           ? this.#gateways.accept(connection, hello)
           : this.node.acceptPeer(connection, hello),
       sendRdb: (connection) => this.node.snapshots.sendRdb(connection),
+      memorySpace: () => this.node.member?.memory ?? null,
       shardChanges: () => this.#changes.shardChanges,
       gatewayRefusal: (hello) => this.#gateways.refusal(hello),
       gatewaySocketCount: () => this.#gateways.socketCount,

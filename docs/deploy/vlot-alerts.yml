@@ -126,6 +126,13 @@ groups:
           summary: "The shard that {{ $labels.instance }} leads refuses commands that add data, because disks are nearly full."
           description: Delete keys or free disk space; writes resume automatically. vlot doctor names the nodes and the amounts.
 
+      - alert: VlotOutOfMemory
+        expr: vlot_raft_memory_nearly_full == 1
+        labels: { severity: page }
+        annotations:
+          summary: "The machine or cgroup of {{ $labels.instance }} has no memory for more data."
+          description: Commands that add data get OOM once that is so on the leader or a majority. Delete keys or add memory; writes resume automatically.
+
       - alert: VlotDiskNearlyFull
         expr: vlot_raft_disk_nearly_full == 1
         for: 5m

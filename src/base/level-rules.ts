@@ -244,6 +244,8 @@ export const ruleLevels = {
   marksChanges: 18,
   /** A leader tells other nodes how many copies its writes have, and how much memory is left. */
   answersLeaderQuestions: 18,
+  /** Followers tell their leader how much memory they have left for data. */
+  reportsMemory: 18,
   /** The membership lists the nodes that were removed for `dead-member-timeout`, which may join again by themselves. */
   recordsTimedOutMembers: 18,
   /** The membership records `bootstrap-expect` until the cluster has that many voters. */

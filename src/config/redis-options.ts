@@ -208,7 +208,7 @@ export const redisOptions = [
       max: unsignedLongMax,
       default: "0",
       scope: "cluster",
-      help: "Limit on the size of the data (used_memory). Above it, keys are evicted according to maxmemory-policy; if none can be evicted, commands that need memory are refused. Set it to half the memory available on the smallest machine: buffers, scripts and uncollected garbage are not counted. 0: no limit.",
+      help: "Limit on the size of the data (used_memory). Above it, keys are evicted according to maxmemory-policy; if none can be evicted, commands that need memory are refused. Buffers, scripts and uncollected garbage are not counted, so use at most half the memory of the smallest machine. 0: only oom-protection limits the data.",
     },
     {
       name: "maxmemory-policy",

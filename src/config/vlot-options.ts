@@ -398,6 +398,13 @@ export const vlotOptions = [
       help: "How long a search query without TIMEOUT may run, not counting its pauses for other work. 0 and values above 10000 mean 10000. In a transaction or script, at most 1000.",
     },
     {
+      name: "oom-protection",
+      type: "boolean",
+      default: "yes",
+      scope: "cluster",
+      help: "Without maxmemory, refuse commands that need memory with OOM shortly before the machine or cgroup of the leader, or those of a majority, run out of memory. no: the data grow until the kernel kills the nodes.",
+    },
+    {
       name: "tier-memory",
       ...ranges.safeSize,
       default: "0",

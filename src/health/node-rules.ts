@@ -36,7 +36,7 @@ export function nodeRules(nodes: readonly NodeView[], answers: readonly NodeAnsw
 const rules: readonly NodeRule[] = [
   (subject) => diskFull(subject) ?? growthRefused(subject) ?? diskNearlyFull(subject),
   slowSyncs,
-  memoryNearlyFull,
+  (subject) => outOfMemory(subject) ?? memoryNearlyFull(subject),
   ({ node }) => tierFinding(node),
   indexesSuspended,
   clientsNearlyFull,
@@ -158,6 +158,30 @@ function slowSyncs({ node }: Subject): Finding | null {
   };
 }
 
+/** With less memory left than this share of its size, a node may refuse writes now and then. */
+const leftMemoryShareMin = 0.1;
+
+function outOfMemory({ node, number, text }: Subject): Finding | null {
+  if (text("raft_memory_protected") !== "yes") return null;
+  const refuses = text("raft_memory_refuses_growth") === "yes";
+  const leftBytes = Math.max(0, number("raft_memory_left_bytes") ?? 0);
+  const isShort = leftBytes <= leftMemoryShareMin * (number("used_memory_rss") ?? 0);
+  if (!refuses && !isShort) return null;
+  const cause = isShort
+    ? `The memory of ${node.address} is nearly full: its machine or cgroup has ${bytesText(leftBytes)} left for more data.`
+    : `The leader ${node.address} has no majority of reachable nodes with memory for more data.`;
+  const consequence = refuses
+    ? "Commands that add data get OOM; reads and deletions work."
+    : "Commands that add data get OOM once the leader or a majority has none left.";
+  return {
+    severity: refuses ? "down" : "risk",
+    text: `${cause} ${consequence}`,
+    advice:
+      "Delete keys, or give the nodes more memory; writes resume automatically. The console lists the largest keys.",
+    command: `${cliFor(node)} INFO memory`,
+  };
+}
+
 function memoryNearlyFull({ node, text }: Subject): Finding | null {
   const { memoryBytes, memoryMaxBytes, address } = node;
   if (node.isWitness) return null;
@@ -213,7 +237,8 @@ function indexesSuspended({ node, number, text }: Subject): Finding | null {
   };
 }
 
-function unlimitedInContainer({ node, number }: Subject): Finding | null {
+function unlimitedInContainer({ node, number, text }: Subject): Finding | null {
+  if (text("raft_memory_protected") === "yes") return null;
   const limitBytes = number("machine_memory_limit_bytes");
   if (limitBytes === null || node.memoryMaxBytes !== 0 || node.tier !== null || node.isWitness) return null;
   return {

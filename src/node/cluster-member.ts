@@ -12,6 +12,8 @@ import { awaitedNodes } from "./membership/copies.ts";
 import { JoinCheck } from "./membership/join-check.ts";
 import { Reachability } from "./membership/reachability.ts";
 import { VoterCount } from "./membership/voter-count.ts";
+import { MemorySpace } from "./space/memory-space.ts";
+import { StateRelease } from "./repair/state-release.ts";
 import { roleProblem } from "./witness/role-check.ts";
 import { SlowWitnesses } from "./witness/slow-witnesses.ts";
 import { Witness } from "./witness/witness.ts";
@@ -101,6 +103,8 @@ export class ClusterMember {
   readonly catchUp: CatchUp;
   readonly compactor: Compactor;
   readonly space: DiskSpace;
+  readonly memory: MemorySpace;
+  readonly stateRelease: StateRelease;
   /** Null without `archive-url`. */
   readonly archiver: Archiver | null;
   readonly exchange: SnapshotExchange;
@@ -153,14 +157,17 @@ export class ClusterMember {
     this.id = nodeId;
     const room = new LogRoom(log, clock, logger);
     this.space = new DiskSpace({ ...options, member: this });
+    this.memory = new MemorySpace({ ...options, member: this });
+    this.stateRelease = new StateRelease({ ...options, member: this });
     this.#gate = new EntryGate({ ...options, space: this.space, member: this });
     const fetched = (): void => this.#reactions.fetched();
     this.witness = isWitness(config) ? new Witness({ ...options, member: this, fetched }) : null;
     this.slowWitnesses = new SlowWitnesses({ ...options, member: this });
     this.voterCount = new VoterCount({ ...options, member: this });
-    this.raft = startRaft(options, room, () =>
-      this.witness === null ? this.space.reportedGrowthBytes : Infinity,
-    );
+    this.raft = startRaft(options, room, {
+      growthBytes: () => (this.witness === null ? this.space.reportedGrowthBytes : Infinity),
+      memoryBytes: () => this.memory.reportedGrowthBytes,
+    });
     this.trace = new WriteTrace({
       ...options,
       id: nodeId,
@@ -298,6 +305,7 @@ export class ClusterMember {
     this.#reactions.loading?.cancel();
     this.valueRepair.stop();
     this.exchange.stop();
+    this.stateRelease.stop();
     this.lending.stop();
     this.archiver?.stop();
     this.sharding.stop();

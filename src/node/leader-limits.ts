@@ -8,8 +8,8 @@ import { Eviction, type EvictionOptions } from "./eviction.ts";
 import { LeaderOptions, limitOptions, seriesOptions, streamOptions } from "./leader-options.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import type { Request } from "../engine/requests/request.ts";
-import { admitWrite, refusalWhenFull, refusalWithoutDiskSpace } from "./requests/write-admission.ts";
-import { GrowthLimit, type GrowthLimitOptions } from "./space/growth-limit.ts";
+import { admitWrite, refusalWhenFull, refusalWithoutSpace } from "./requests/write-admission.ts";
+import { diskOf, GrowthLimit, type GrowthLimitOptions, memoryOf } from "./space/growth-limit.ts";
 
 export type LeaderLimitsOptions = EvictionOptions &
   GrowthLimitOptions &
@@ -19,7 +19,8 @@ export type LeaderLimitsOptions = EvictionOptions &
 const reportIntervalMs = 10_000;
 
 export class LeaderLimits {
-  readonly growth: GrowthLimit;
+  readonly diskGrowth: GrowthLimit;
+  readonly memoryGrowth: GrowthLimit;
   readonly eviction: Eviction;
   readonly #options: LeaderLimitsOptions;
   readonly #limits: LeaderOptions<Limits>;
@@ -30,7 +31,8 @@ export class LeaderLimits {
 
   constructor(options: LeaderLimitsOptions) {
     this.#options = options;
-    this.growth = new GrowthLimit(options);
+    this.diskGrowth = new GrowthLimit(options, diskOf(options));
+    this.memoryGrowth = new GrowthLimit(options, memoryOf(options));
     this.eviction = new Eviction(options);
     this.#limits = new LeaderOptions(limitOptions, options);
     this.#groups = [
@@ -45,7 +47,13 @@ export class LeaderLimits {
     this.#replicateOptions();
     this.eviction.poll(this.#usable);
     this.#report();
-    this.growth.poll();
+    const { memory, replica, space } = this.#options.member;
+    this.diskGrowth.poll();
+    this.memoryGrowth.poll();
+    replica.limitBatches(Math.max(this.diskGrowth.growthBytes / 4, space.marginBytes / 16));
+    // While growth is refused, the scripts that still run may add data too.
+    const pipelinedBytes = Math.max(this.memoryGrowth.growthBytes, memory.marginBytes / 4) / 4;
+    replica.limitPipelines(pipelinedBytes / memory.amplification);
   }
 
   /** The error reply to a write that must not enter the log; null for others. */
@@ -55,7 +63,7 @@ export class LeaderLimits {
     const { commands, member } = this.#options;
     const { keyspace } = member.replica.stateMachine;
     const isMemoryFull = isOutOfMemory(keyspace, this.#usable);
-    const refusal = admitWrite(request, commands, member.level) ?? this.#diskRefusalOf(request);
+    const refusal = admitWrite(request, commands, member.level) ?? this.#growthRefusalOf(request);
     if (refusal !== null || !(isMemoryFull || keyspace.isFull)) return refusal;
     return refusalWhenFull(request, commands, member.level, keyspace);
   }
@@ -64,14 +72,18 @@ export class LeaderLimits {
   get headroomBytes(): number {
     const { keyspace } = this.#options.member.replica.stateMachine;
     const limits = this.#usable;
+    if (this.memoryGrowth.isReached) return -1;
     const isUnlimited = limits.memoryBytes === 0 || hasEvictableKeys(keyspace, limits);
     return isUnlimited ? Number.MAX_SAFE_INTEGER : Math.floor(limits.memoryBytes - usedMemory(keyspace));
   }
 
-  #diskRefusalOf(request: Request): string | null {
+  #growthRefusalOf(request: Request): string | null {
+    const { diskGrowth, memoryGrowth } = this;
+    const lacksDisk = !diskGrowth.admits(request);
+    if (!lacksDisk && memoryGrowth.admits(request)) return null;
     const { commands, member } = this.#options;
-    if (this.growth.admits(request)) return null;
-    return refusalWithoutDiskSpace(request, commands, member.level, this.growth.isExceeded);
+    const isStrict = diskGrowth.isExceeded || memoryGrowth.isExceeded;
+    return refusalWithoutSpace(request, commands, member.level, { lacksDisk, isStrict });
   }
 
   /** The configured limits, without eviction while a member's build is too old for it. */

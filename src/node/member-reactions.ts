@@ -125,6 +125,7 @@ export class MemberReactions {
     member.space.applied();
     // A witness compacts so often that it cannot wait for a tick.
     if (member.witness !== null) return void (member.compactor.triggers.isLogLong && member.compactor.poll());
+    member.memory.applied();
     limits.poll();
     member.sharding.poll();
     member.indexing.poll();
@@ -137,6 +138,7 @@ export class MemberReactions {
     // This node's own snapshot may still be loading, and would replace the newer one.
     this.loading?.cancel();
     member.valueRepair.restored();
+    member.stateRelease.restored();
     member.witness?.restored();
     member.compactor.abandon();
     member.exchange.sources.stop();
@@ -203,6 +205,7 @@ export class MemberReactions {
 
   #tickWithData(): void {
     const member = this.#member;
+    member.memory.tick();
     this.#options.limits.poll();
     member.sharding.poll();
     member.indexing.poll();

@@ -21,6 +21,7 @@ export interface ClusterNodeOptions extends Pick<
   | "indexFilePace"
   | "indexMarker"
   | "machineBytes"
+  | "memoryGauge"
   | "migrationLimits"
   | "siblings"
   | "sliceStepsMax"

@@ -30,6 +30,7 @@ type ShownMember = Pick<
   | "limits"
   | "loadingStatus"
   | "members"
+  | "memory"
   | "proxyOrigin"
   | "raft"
   | "replica"
@@ -101,6 +102,7 @@ export function raftStatusOf(
       longWait: longWaitOf(member, nowMs),
     },
     disk: diskOf(member),
+    memory: memoryOf(member),
     snapshot: snapshotOf(member, nowMs),
     crossShard: member?.sharding.crossShardStatus ?? null,
     archive: member?.archiver?.status ?? null,
@@ -219,9 +221,18 @@ function proxyOf(member: ShownMember | null): RaftStatus["proxy"] {
 function diskOf(member: ShownMember | null): RaftStatus["disk"] {
   return {
     isNearlyFull: member?.space.isNearlyFull ?? false,
-    refusesGrowth: member?.limits.growth.isReached ?? false,
+    refusesGrowth: member?.limits.diskGrowth.isReached ?? false,
     missingBytes: member?.space.missingBytes ?? 0,
     reserveBytes: member?.space.reserveBytes ?? 0,
+  };
+}
+
+function memoryOf(member: ShownMember | null): RaftStatus["memory"] {
+  return {
+    isProtected: member?.memory.isProtected ?? false,
+    isNearlyFull: member?.memory.isNearlyFull ?? false,
+    refusesGrowth: member?.limits.memoryGrowth.isReached ?? false,
+    slackBytes: member?.memory.slackBytes ?? null,
   };
 }
 

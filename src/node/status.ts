@@ -91,9 +91,19 @@ interface DiskStatus {
   readonly reserveBytes: number;
 }
 
+/** As in space/memory-space.ts. */
+interface MemoryStatus {
+  readonly isProtected: boolean;
+  readonly isNearlyFull: boolean;
+  /** This node leads, and refuses commands that add data because of its own memory or that of a majority. */
+  readonly refusesGrowth: boolean;
+  readonly slackBytes: number | null;
+}
+
 export interface RaftStatus {
   readonly agreement: AgreementStatus;
   readonly disk: DiskStatus;
+  readonly memory: MemoryStatus;
   /** 32 characters, or "" before INIT and JOIN. */
   readonly clusterId: string;
   /** 0 before INIT and JOIN. */

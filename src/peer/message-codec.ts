@@ -58,6 +58,10 @@ export function encodeMessage(message: FramedMessage): HeaderField[] {
       const { success, matchIndex, rejectedIndex, hintIndex, hintTerm, round, full, leaseEndMs, diskMs } =
         message;
       const fields = [from, to, term, success, matchIndex, rejectedIndex, hintIndex, hintTerm, round, full];
+      if (message.memoryBytes !== undefined) {
+        const { growthBytes = noGrowthLimit, loading, memoryBytes } = message;
+        return [...fields, leaseEndMs ?? 0, diskMs ?? 0, loading === true, growthBytes, memoryBytes];
+      }
       if (message.growthBytes !== undefined)
         return [...fields, leaseEndMs ?? 0, diskMs ?? 0, message.loading === true, message.growthBytes];
       if (message.loading === true) return [...fields, leaseEndMs ?? 0, diskMs ?? 0, true];
@@ -152,6 +156,9 @@ function readAppendEntries(reader: FieldReader, bodyBytes: number): AppendEntrie
   return { ...message, promiseMs, leaseEndMs: reader.count("leaseEndMs") };
 }
 
+/** Takes the place of `growthBytes` in a message that has only the field after it. */
+const noGrowthLimit = Number.MAX_SAFE_INTEGER;
+
 function readAppendEntriesResponse(reader: FieldReader): AppendEntriesResponse {
   const message: AppendEntriesResponse = {
     kind: "AppendEntriesResponse",
@@ -171,8 +178,10 @@ function readAppendEntriesResponse(reader: FieldReader): AppendEntriesResponse {
   if (!reader.hasMore) return { ...message, leaseEndMs };
   const diskMs = reader.count("diskMs");
   const isLoading = reader.hasMore && reader.boolean("loading");
-  const growth = reader.hasMore ? { growthBytes: reader.count("growthBytes") } : null;
-  return { ...message, leaseEndMs, diskMs, ...(isLoading ? { loading: true } : null), ...growth };
+  const growthBytes = reader.hasMore ? reader.count("growthBytes") : noGrowthLimit;
+  const growth = growthBytes === noGrowthLimit ? null : { growthBytes };
+  const memory = reader.hasMore ? { memoryBytes: reader.count("memoryBytes") } : null;
+  return { ...message, leaseEndMs, diskMs, ...(isLoading ? { loading: true } : null), ...growth, ...memory };
 }
 
 function readRequestVote(reader: FieldReader): RequestVote {

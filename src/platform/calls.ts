@@ -46,7 +46,21 @@ export interface DescriptorCalls {
   readonly pipeWriteBytes: number;
 }
 
-export interface MemoryCalls {
+export interface SystemMemory {
+  /** The memory of the machine, or the smallest limit of the process's cgroups. */
+  readonly limitBytes: number;
+  /** What the process can still get, including swap and what the kernel can reclaim. */
+  readonly availableBytes: number;
+}
+
+/** Both give null if the figures are not known. */
+export interface MemoryGauge {
+  readonly systemMemory: () => SystemMemory | null;
+  /** The resident memory of this process that no file backs. */
+  readonly processBytes: () => number | null;
+}
+
+export interface MemoryCalls extends MemoryGauge {
   /** The size of a memory page: 4, 16 or 64 KiB. */
   readonly pageBytes: () => number;
   /** Releases the whole pages within `bytes`. Pages of a file are read again on demand; others become zeros. False if not possible. */

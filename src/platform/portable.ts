@@ -30,6 +30,8 @@ export const portable: Platform = {
   // The minimum that POSIX guarantees, and the value on macOS.
   pipeWriteBytes: 512,
 
+  systemMemory: unknown,
+  processBytes: unknown,
   pageBytes: posix.pageBytes,
   releaseBytes: no,
   preferLargePages: nothing,

@@ -175,13 +175,19 @@ export function sendAcknowledgement(state: RaftState): void {
   };
   const leaseEndMs = state.promise.leaseEndIn(state.currentTerm);
   const withLease = leaseEndMs > 0 ? { ...response, leaseEndMs } : response;
-  state.messages.push(withGrowth(state, withLoading(state, withLease)));
+  state.messages.push(withMemory(state, withGrowth(state, withLoading(state, withLease))));
 }
 
 function withGrowth(state: RaftState, response: AppendEntriesResponse): AppendEntriesResponse {
   const growthBytes = state.growthBytes();
   const isTold = growthBytes < Infinity && rulesAt(levelOf(state.memberships.effective)).reportsDiskSpace;
   return isTold ? { ...response, growthBytes } : response;
+}
+
+function withMemory(state: RaftState, response: AppendEntriesResponse): AppendEntriesResponse {
+  const memoryBytes = state.memoryBytes();
+  const isTold = memoryBytes < Infinity && rulesAt(levelOf(state.memberships.effective)).reportsMemory;
+  return isTold ? { ...response, memoryBytes } : response;
 }
 
 function withLoading(state: RaftState, response: AppendEntriesResponse): AppendEntriesResponse {

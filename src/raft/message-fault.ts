@@ -113,7 +113,8 @@ function isResponse(response: AppendEntriesResponse): boolean {
     !isCount(round) ||
     !isCount(leaseEndMs) ||
     !isCount(diskMs) ||
-    !isCount(response.growthBytes ?? 0)
+    !isCount(response.growthBytes ?? 0) ||
+    !isCount(response.memoryBytes ?? 0)
   )
     return false;
   return isCount(hintIndex) && isCount(hintTerm) && hintTerm <= response.term;

@@ -174,16 +174,19 @@ export class Peers {
   majorityGrowthBytes(
     selfBytes: number,
     silentSinceMs: number,
-    lagBytes: (matchIndex: LogIndex) => number,
+    reported: ReportedBytes,
+    lagBytes: LagBytes | null,
   ): number {
     const count = this.#begin(selfBytes);
     const unknown = -1;
     let leastBytes = selfBytes;
     for (let i = 0; i < this.#voters.length; i++) {
-      const { growthBytes, heardMs, matchIndex } = this.#voterAt(i);
+      const { heardMs, matchIndex } = this.#voterAt(i);
+      const growthBytes = reported(this.#voterAt(i));
       this.#scratch[i] = unknown;
       if (growthBytes === null || heardMs <= silentSinceMs) continue;
-      const bytes = growthBytes === Infinity ? Infinity : Math.max(0, growthBytes - lagBytes(matchIndex));
+      const bytes =
+        growthBytes === Infinity ? Infinity : Math.max(0, growthBytes - (lagBytes?.(matchIndex) ?? 0));
       this.#scratch[i] = bytes;
       leastBytes = Math.min(leastBytes, bytes);
     }
@@ -257,13 +260,25 @@ export class Peers {
   }
 }
 
+/** By how much the data may grow on a follower, as it has reported; null if that is not known. */
+export type ReportedBytes = (progress: Progress) => number | null;
+/** What a follower has yet to store of the committed entries. */
+export type LagBytes = (matchIndex: LogIndex) => number;
+
+export const diskBytesOf: ReportedBytes = ({ growthBytes }) => growthBytes;
+export const memoryBytesOf: ReportedBytes = ({ isWitness, memoryBytes }) => (isWitness ? null : memoryBytes);
+
+function leastBytesOf({ growthBytes, memoryBytes }: Progress): number {
+  return Math.min(growthBytes ?? Infinity, memoryBytes ?? Infinity);
+}
+
 /** See `Peers.successor`. */
 function isRather(one: Progress, other: Progress, sinceMs: number): boolean {
   if (one.full !== other.full) return other.full;
   const isInTouch = one.heardMs >= sinceMs;
   if (isInTouch !== other.heardMs >= sinceMs) return isInTouch;
   if (one.loading !== other.loading) return other.loading;
-  const [oneBytes, otherBytes] = [one.growthBytes ?? Infinity, other.growthBytes ?? Infinity];
+  const [oneBytes, otherBytes] = [leastBytesOf(one), leastBytesOf(other)];
   if (oneBytes > 2 * otherBytes || otherBytes > 2 * oneBytes) return oneBytes > otherBytes;
   return (
     one.matchIndex > other.matchIndex || (one.matchIndex === other.matchIndex && one.heardMs > other.heardMs)

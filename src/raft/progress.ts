@@ -38,6 +38,8 @@ export class Progress {
   loading = false;
   /** By how much the data may still grow on its disk, as it said last; null before it has, and after its link broke. */
   growthBytes: number | null = null;
+  /** The same for its memory. */
+  memoryBytes: number | null = null;
   /** Figure 3.1's matchIndex: all up to here equals the leader's log and is on the follower's disk. */
   matchIndex: LogIndex = 0;
   /** Figure 3.1's nextIndex: the first entry of the next message. */

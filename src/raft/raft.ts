@@ -28,7 +28,7 @@ import type { ChangeRefusal, MembershipChange } from "./membership.ts";
 import { type MessageFault, termMax } from "./message-fault.ts";
 import type { RaftOptions, RaftTuning } from "./options.ts";
 import { assertTuning, leaderLostSpreadMs, resendAfterHeartbeats } from "./options.ts";
-import type { PeerStatus } from "./peers.ts";
+import { diskBytesOf, type LagBytes, memoryBytesOf, type PeerStatus, type ReportedBytes } from "./peers.ts";
 import { advanceCommitIndex, announceCommit, beat, replicate, tickLeader } from "./replication.ts";
 import { appendAsLeader, appendMembership } from "./roles.ts";
 import { RaftState } from "./state.ts";
@@ -324,7 +324,7 @@ export class Raft {
   peerUnreachable(id: NodeId): void {
     const progress = this.#state.peers.get(id);
     if (progress === undefined) return;
-    progress.growthBytes = null;
+    progress.growthBytes = progress.memoryBytes = null;
     const hasLearnedOfRemoval = progress.leavingIndex > 0 && progress.matchIndex >= progress.leavingIndex;
     if (hasLearnedOfRemoval) this.#state.peers.forget(id);
     else progress.lost();
@@ -529,9 +529,23 @@ export class Raft {
    * By how much the data may grow on a majority of the voters, if they may by `ownBytes` here. Only a leader knows of others. `lagBytes` tells
    * what a follower has yet to store of the committed entries. O(voters).
    */
-  majorityGrowthBytes(ownBytes: number, lagBytes: (matchIndex: LogIndex) => number): number {
+  majorityGrowthBytes(ownBytes: number, lagBytes: LagBytes): number {
+    return this.#majorityBytes(ownBytes, diskBytesOf, lagBytes);
+  }
+
+  /** The same for memory. A witness has no data, so it counts like the voter with the least memory. */
+  majorityMemoryBytes(ownBytes: number): number {
+    return this.#majorityBytes(ownBytes, memoryBytesOf, null);
+  }
+
+  #majorityBytes(ownBytes: number, reported: ReportedBytes, lagBytes: LagBytes | null): number {
     const { heartbeatIntervalMs, nowMs, peers } = this.#state;
-    return peers.majorityGrowthBytes(ownBytes, nowMs - resendAfterHeartbeats * heartbeatIntervalMs, lagBytes);
+    return peers.majorityGrowthBytes(
+      ownBytes,
+      nowMs - resendAfterHeartbeats * heartbeatIntervalMs,
+      reported,
+      lagBytes,
+    );
   }
 
   /** What the log has room for, as told last. */

@@ -231,6 +231,7 @@ export function handleAppendEntriesResponse(state: RaftState, response: AppendEn
   if (response.success && response.matchIndex > 0) {
     progress.loading = response.loading === true;
     progress.growthBytes = response.growthBytes ?? Infinity;
+    progress.memoryBytes = response.memoryBytes ?? Infinity;
   }
   if (response.success) noteMatch(state, progress, response.matchIndex);
   else noteRejection(state, progress, response);

@@ -64,6 +64,7 @@ export class RaftState {
   room: Room;
   /** As in RaftOptions. */
   readonly growthBytes: () => number;
+  readonly memoryBytes: () => number;
   /** As told by `Raft.setLoading`. */
   isLoading = false;
   /** When a message of the current leader last came; `-Infinity` when there is none to be loyal to. */
@@ -143,6 +144,7 @@ export class RaftState {
     this.matchedIndex = options.committedIndex;
     this.room = options.room;
     this.growthBytes = options.growthBytes ?? (() => Infinity);
+    this.memoryBytes = options.memoryBytes ?? (() => Infinity);
     this.resetElectionDeadline();
   }
 

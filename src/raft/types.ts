@@ -254,6 +254,8 @@ export interface AppendEntriesResponse extends MessageBase {
   readonly loading?: true;
   /** By how much the data may still grow on the follower's disk. Left out while that is no concern. From feature level 17 on. */
   readonly growthBytes?: number;
+  /** The same for its memory. From feature level 18 on. */
+  readonly memoryBytes?: number;
 }
 
 export interface RequestVote extends MessageBase {

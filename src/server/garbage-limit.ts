@@ -1,10 +1,16 @@
-// Keeps the runtime's garbage in proportion to maxmemory, or to the data. Garbage does not count towards the limit, but it takes the machine's memory,
+// Keeps the runtime's garbage in proportion to maxmemory, or to the data, and within the memory that is left. Garbage does not count towards the limit, but it takes the machine's memory,
 // and left to itself the runtime lets it grow as large as the data. A cache at its limit produces it as fast as it is written to.
 //
 // A collection stalls the node: 10 ms with ten million strings, 0.1 s with a million elements in large collections.
 
 import type { Clock } from "../base/clock.ts";
 import type { Config } from "../config/config.ts";
+
+/** As in node/space/memory-space.ts. */
+export interface GarbageSpace {
+  readonly processBytes: number;
+  readonly garbageBytesMax: number;
+}
 
 export interface GarbageLimitOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -13,8 +19,10 @@ export interface GarbageLimitOptions {
   readonly dataBytes: () => number;
   /** Bytes of removed values and closed clients that only a collection frees, since the start. */
   readonly removedBytes: () => number;
-  /** Collects all garbage. */
-  readonly collect: () => void;
+  /** Null on a gateway, and on a node without a cluster. */
+  readonly space: () => GarbageSpace | null;
+  /** Collects all garbage. `isShort`: the machine needs the memory back. */
+  readonly collect: (isShort: boolean) => void;
   /** Collects young garbage, if that is due. */
   readonly collectYoung: () => void;
 }
@@ -41,6 +49,8 @@ export class GarbageLimit {
   #endedMs = 0;
   #tookMs = 0;
   #youngDueMs = 0;
+  /** The smallest size of the process since the last collection. */
+  #processBytesMin = Infinity;
 
   constructor(options: GarbageLimitOptions) {
     this.#options = options;
@@ -48,23 +58,39 @@ export class GarbageLimit {
 
   /** Collects garbage if there is enough. Cheap otherwise: to be called after each turn of applying the log. */
   check(): void {
-    const { clock, collect, collectYoung, dataBytes, limitBytes, removedBytes } = this.#options;
+    const { clock, collect, collectYoung, removedBytes } = this.#options;
     const startedMs = clock.monotonicMs();
     if (startedMs >= this.#youngDueMs) {
       this.#youngDueMs = startedMs + youngIntervalMs;
       collectYoung();
     }
     const garbageBytes = removedBytes() - this.#collectedBytes;
-    if (garbageBytes < garbageBytesMin) return;
-    const allowedBytes = limitBytes() === 0 ? dataBytes() : limitBytes() * garbageShare;
-    const excess = garbageBytes / Math.max(allowedBytes, garbageBytesMin);
+    const spaceExcess = this.#excessOfSpace(garbageBytes);
+    const excess = Math.max(spaceExcess, this.#excessOfLimit(garbageBytes));
     if (excess < 1) return;
     if (startedMs - this.#endedMs < this.#tookMs * (excess < urgentFactor ? pauseFactor : urgentPauseFactor))
       return;
-    collect();
+    collect(spaceExcess >= 1);
+    this.#processBytesMin = Infinity;
     this.#collectedBytes = removedBytes();
     this.#endedMs = clock.monotonicMs();
     this.#tookMs = this.#endedMs - startedMs;
+  }
+
+  /** The garbage as a multiple of what maxmemory or the size of the data allows. */
+  #excessOfLimit(garbageBytes: number): number {
+    if (garbageBytes < garbageBytesMin) return 0;
+    const { dataBytes, limitBytes } = this.#options;
+    const allowedBytes = limitBytes() === 0 ? dataBytes() : limitBytes() * garbageShare;
+    return garbageBytes / Math.max(allowedBytes, garbageBytesMin);
+  }
+
+  /** The same for what the machine has left, so that garbage gets no write refused. Any growth of the process may be garbage. */
+  #excessOfSpace(garbageBytes: number): number {
+    const space = this.#options.space();
+    if (space === null || space.garbageBytesMax === Infinity) return 0;
+    this.#processBytesMin = Math.min(this.#processBytesMin, space.processBytes);
+    return Math.max(garbageBytes, space.processBytes - this.#processBytesMin) / space.garbageBytesMax;
   }
 }
 

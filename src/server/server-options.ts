@@ -11,6 +11,7 @@ import type { Config } from "../config/config.ts";
 import type { StatusSource } from "../node/status.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
 import type { AccessOptions } from "./client/access-control.ts";
+import type { GarbageSpace } from "./garbage-limit.ts";
 import type { MessagingOptions } from "./messaging/messaging.ts";
 import type { Field } from "./metrics/info-section.ts";
 import type { Security } from "../tls/security.ts";
@@ -77,6 +78,7 @@ export interface NodeServices {
   /** Sends all data over the connection as an RDB file, and closes it. */
   sendRdb(connection: PeerConnection): ConnectionHandlers;
   shardChanges(): ChangesPort;
+  memorySpace(): GarbageSpace | null;
   /** As `ServerPort.gatewayRefusal`. */
   gatewayRefusal(hello: PeerHello): string | null;
   /** The file descriptors that the links of gateways use. */

@@ -122,7 +122,8 @@ export class Server implements ServerPort, ClientHost {
       limitBytes: memoryLimitOf(config),
       dataBytes: () => options.cluster.keyspace?.dataBytes ?? 0,
       removedBytes: () => bytesLeftBehind() + this.#clientMemory.droppedBytes,
-      collect: () => this.#memory.collect(config.get("tier-memory") > 0),
+      space: () => options.node?.memorySpace() ?? null,
+      collect: (isShort) => this.#memory.collect(isShort || config.get("tier-memory") > 0),
       collectYoung: () => this.#memory.collectYoung(),
     });
     this.requestLimits = { maxBulkBytes: config.get("proto-max-bulk-len") };

@@ -11,6 +11,7 @@ test("a full disk and corrupt values make the status fail", () => {
   for (const [field, value, text] of [
     ["raft_disk_full", "yes", "has a full disk"],
     ["raft_disk_refuses_growth", "yes", "refuses new data for lack of disk space"],
+    ["raft_memory_refuses_growth", "yes", "refuses new data for lack of memory"],
     ["tier_corrupt_keys", "1", "has corrupt values"],
   ]) {
     const nodes = statusWith({ [field]: value });

@@ -88,7 +88,7 @@ describe("INFO", () => {
       `raft_version raft_git_sha1 raft_dbid raft_node_id raft_state raft_role raft_is_voting raft_is_promotable raft_is_spare raft_is_witness raft_leader_priority raft_voted_for raft_leader_id
       raft_current_term raft_leader_changes raft_feature_level raft_cluster_feature_level raft_feature_level_held raft_halted raft_problems raft_stalled_ms raft_clock_skew_ms raft_time_ahead_ms raft_num_nodes raft_num_voting_nodes raft_num_witnesses raft_node1 raft_log_entries raft_current_index raft_commit_index
       raft_last_applied_index raft_file_size raft_disk_full raft_disk_nearly_full raft_disk_refuses_growth
-      raft_disk_missing_bytes raft_disk_reserve_bytes raft_cache_memory_size raft_cache_entries
+      raft_disk_missing_bytes raft_disk_reserve_bytes raft_memory_protected raft_memory_nearly_full raft_memory_refuses_growth raft_cache_memory_size raft_cache_entries
       raft_client_attached_entries
       raft_fsync_count raft_fsync_max_microseconds raft_fsync_avg_microseconds raft_fsync_total_microseconds raft_snapshot_filename raft_snapshot_last_idx
       raft_snapshot_last_term raft_snapshot_size raft_snapshot_time_secs raft_snapshots_created raft_snapshots_received raft_differences_received

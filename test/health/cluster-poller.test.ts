@@ -66,6 +66,19 @@ test("a full disk stops writes on the leader, and threatens them elsewhere", asy
   );
 });
 
+test("a machine without memory is a risk, and a leader that refuses growth for that is a failure", async () => {
+  const spare = { raft_memory_protected: "yes", used_memory_rss: "1000", raft_memory_left_bytes: "200" };
+  const full = { info: { ...spare, raft_memory_left_bytes: "50" } };
+  const refusing = { info: { ...spare, raft_memory_refuses_growth: "yes" } };
+  expect(await findings(well, { info: spare }, well)).toEqual([]);
+  expect(await findings(well, full, well)).toEqual([
+    expect.stringMatching(/^risk: The memory of 10.0.0.1:2 is nearly full: .* 50 B.* left for more data/),
+  ]);
+  expect((await findings(refusing, full, full))[0]).toStartWith(
+    "down: The leader 10.0.0.1:1 has no majority of reachable nodes with memory for more data.",
+  );
+});
+
 test("a nearly full disk is a risk, and refused growth is a failure", async () => {
   const nearlyFull = { info: { raft_disk_nearly_full: "yes" } };
   const refusing = { info: { raft_disk_refuses_growth: "yes" } };

@@ -419,6 +419,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
       syncTotalMicros: 503,
     },
     disk: { isNearlyFull: false, refusesGrowth: false, missingBytes: 0, reserveBytes: 0 },
+    memory: { isProtected: false, isNearlyFull: false, refusesGrowth: false, slackBytes: null },
     snapshot: {
       fileName: "",
       lastIndex: 0,

@@ -4,12 +4,13 @@ import { GarbageLimit } from "../../src/server/garbage-limit.ts";
 const megabyte = 2 ** 20;
 
 /** Gives a function that lets time pass, removes so many megabytes of values, and returns the number of collections so far. */
-function setUp(limitMegabytes, pauseMs = 10) {
+function setUp(limitMegabytes, pauseMs = 10, space = null) {
   const state = { nowMs: 0, removed: 0, collections: 0 };
   const limit = new GarbageLimit({
     clock: { monotonicMs: () => state.nowMs },
     limitBytes: () => limitMegabytes * megabyte,
     dataBytes: () => 1000 * megabyte,
+    space: () => space,
     collectYoung: () => undefined,
     removedBytes: () => state.removed * megabyte,
     collect: () => {
@@ -30,6 +31,16 @@ test("garbage is collected when it is a quarter of maxmemory, and at least 16 MB
   expect([large(2000, 99), large(2000, 1), large(2000, 99)]).toEqual([0, 1, 1]);
   const small = setUp(10);
   expect([small(2000, 15), small(2000, 1)]).toEqual([0, 1]);
+});
+
+test("on a machine with little memory left, any growth of the process leads to a collection before that is used up", () => {
+  const space = { processBytes: 400 * megabyte, garbageBytesMax: 10 * megabyte };
+  const after = setUp(0, 10, space);
+  expect(after(1000, 9)).toBe(0);
+  space.processBytes += 10 * megabyte;
+  expect(after(1000, 0)).toBe(1);
+  expect(after(1000, 0)).toBe(1);
+  expect(after(1000, 10)).toBe(2);
 });
 
 test("without maxmemory, garbage is collected when it is as large as the data", () => {

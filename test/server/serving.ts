@@ -92,6 +92,7 @@ export class Serving {
         },
         shardChanges: () => this.server.messaging.source.shardChanges,
         gatewayRefusal: () => null,
+        memorySpace: () => null,
         gatewaySocketCount: () => 0,
         gatewayFields: () => [["connected_gateways", 0]],
         addressOfGateway: () => "",

@@ -31,6 +31,7 @@ function metricsOf(instance) {
     vlot_raft_disk_full: 0,
     vlot_raft_disk_nearly_full: 0,
     vlot_raft_disk_refuses_growth: 0,
+    vlot_raft_memory_nearly_full: 0,
     vlot_raft_leader_changes_total: 2,
     'vlot_raft_sync_seconds_bucket{le="0.01"}': "0+100x35",
     'vlot_raft_sync_seconds_bucket{le="1"}': "0+100x35",
@@ -134,6 +135,11 @@ const cases = [
     "a leader refuses growth",
     { a1: { vlot_raft_disk_refuses_growth: 1 } },
     [["VlotGrowthRefused", { instance: "a1" }]],
+  ],
+  [
+    "a machine has no memory left",
+    { a2: { vlot_raft_memory_nearly_full: 1 } },
+    [["VlotOutOfMemory", { instance: "a2" }]],
   ],
   ["a disk is full", { a2: { vlot_raft_disk_full: 1 } }, [["VlotDiskFull", { instance: "a2" }]]],
   [

@@ -11,7 +11,7 @@ export interface AdmittingLeader {
   /** The same for a read of another node or of a gateway. */
   readRefusal?(request: Request): string | null;
   submitRead(request: Request): void;
-  /** False while an older read of the same requester is open. */
+  /** False while an older read of the same requester is open, or too many of its writes are. */
   submitWrite(request: Request): boolean;
 }
 
@@ -24,7 +24,7 @@ export function obstacleTo(leader: AdmittingLeader, request: Request): typeof mu
   return request.isWrite ? leader.writeRefusal(request) : (leader.readRefusal?.(request) ?? null);
 }
 
-/** False if the request was not taken: submit it again once the requester's earlier reads have been answered. */
+/** False if the request was not taken: submit it again once the requester's earlier commands have been answered. */
 export function submit(
   leader: Pick<AdmittingLeader, "submitRead" | "submitWrite">,
   request: Request,

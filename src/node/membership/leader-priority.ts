@@ -29,6 +29,7 @@ export interface LeaderPriorityOptions {
     readonly isLoading: boolean;
     readonly indexing: { readonly isIncomplete: boolean };
     readonly space: { readonly isShort: boolean };
+    readonly memory: { readonly isShort: boolean };
     readonly leader: Member | undefined;
     memberOf(id: NodeId): Member | undefined;
     wake(): void;
@@ -133,7 +134,7 @@ export class LeaderPriority {
     const { member } = this.#options;
     const { raft, replica } = member;
     if (this.#isWithdrawn || member.isLoading || member.memberOf(member.id)?.voting !== true) return false;
-    if (member.indexing.isIncomplete || member.space.isShort) return false;
+    if (member.indexing.isIncomplete || member.space.isShort || member.memory.isShort) return false;
     if (raft.leaderId === noNode || replica.guard.halt !== null || replica.isDiskFull) return false;
     if (raft.commitIndex - replica.stateMachine.appliedIndex > unappliedMax) return false;
     const timeoutMs = this.#options.config.get("election-timeout");

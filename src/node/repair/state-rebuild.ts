@@ -114,7 +114,8 @@ export class StateRebuild {
   get #hasCaughtUp(): boolean {
     const { guard, stateMachine: used } = this.#options.member.replica;
     const { appliedIndex } = this.#machine;
-    const neededIndex = used.appliedIndex + Number(used.isWithinEntry || !used.isLoaded);
+    const isHalfApplied = used.isWithinEntry || (!used.isLoaded && guard.corruption !== null);
+    const neededIndex = used.appliedIndex + Number(isHalfApplied);
     return appliedIndex >= neededIndex && !used.isWithinEntry && !isBeforeSkip(guard.skips, appliedIndex);
   }
 

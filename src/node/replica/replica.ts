@@ -12,6 +12,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import type { Config } from "../../config/config.ts";
+import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { AppendEntries, InstallSnapshot } from "../../raft/types.ts";
 import { levelOf, type Message, noNode, type Ready, type Term } from "../../raft/types.ts";
@@ -89,6 +90,7 @@ export class Replica {
   #deferred: { readonly message: AppendEntries; readonly records: Uint8Array } | null = null;
   /** Entries that wait for disk space. The leader would send them again only after a timeout. */
   #waiting: { readonly message: AppendEntries; readonly records: Uint8Array } | null = null;
+  #pipelinedBytesMax = Infinity;
   #stopped = false;
 
   constructor(options: ReplicaOptions) {
@@ -198,6 +200,11 @@ export class Replica {
     this.#intake.batchBytesLimit = bytes;
   }
 
+  /** While `pendingBytes` exceed `bytes`, a write that may add data waits for the earlier writes of its requester. */
+  limitPipelines(bytes: number): void {
+    this.#pipelinedBytesMax = bytes;
+  }
+
   /** Takes up work: the only voter of a cluster leads at once, and a founder's first entries are on disk on return. */
   begin(): void {
     this.raft.tick(this.#clock.monotonicMs());
@@ -232,15 +239,21 @@ export class Replica {
 
   /**
    * Takes a write, on a leader that can serve. False when an older read of the same requester is still under way: the
-   * write must not overtake it, so try again once that is answered.
+   * write must not overtake it, so try again once that is answered. The same holds for its older writes under `limitPipelines`.
    */
   submitWrite(request: Request): boolean {
+    if (this.#pipelinedBytesMax < Infinity && this.#exceedsPipeline(request)) return false;
     const { refusesWrites } = this.#fullness;
     const isTaken = refusesWrites ? this.#fullness.refuse(request) : this.#intake.addWrite(request);
     if (!isTaken) return false;
     if (!refusesWrites) this.groupCommit.gathered(request.requester);
     this.#schedule();
     return true;
+  }
+
+  #exceedsPipeline(request: Request): boolean {
+    if (request.requester.pendingWrites === 0 || this.pendingBytes <= this.#pipelinedBytesMax) return false;
+    return request.command.runsOthers === true || needsMemory(request);
   }
 
   /** As `Intake.sequenceOf`. */

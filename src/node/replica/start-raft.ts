@@ -3,6 +3,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Random } from "../../base/random.ts";
 import type { Config } from "../../config/config.ts";
+import type { RaftOptions } from "../../raft/options.ts";
 import { Raft } from "../../raft/raft.ts";
 import { emptyMembership } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
@@ -20,7 +21,11 @@ export interface RaftStart {
 }
 
 /** The core, as it goes on from what is on disk, where `room` is made sure of. */
-export function startRaft(start: RaftStart, room: LogRoom, growthBytes: () => number): Raft {
+export function startRaft(
+  start: RaftStart,
+  room: LogRoom,
+  space: Pick<RaftOptions, "growthBytes" | "memoryBytes">,
+): Raft {
   const { config, clock, random, files } = start;
   const { identity, log, hardState, snapshots } = files;
   const { nodeId } = identity;
@@ -44,7 +49,7 @@ export function startRaft(start: RaftStart, room: LogRoom, growthBytes: () => nu
     appliedIndex: coveredIndex,
     newestSnapshot: () => snapshots.newestPoint,
     room: room.room,
-    growthBytes,
+    ...space,
     random,
     nowMs: clock.monotonicMs(),
   });

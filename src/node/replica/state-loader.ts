@@ -136,11 +136,13 @@ export interface LoadingOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly prepare?: PrepareTier;
+  /** Is asked before each slice, which waits for the next turn if it says no. */
+  readonly mayGoOn?: () => boolean;
 }
 
 /** Loads the snapshot at `path` between everything else that the node does; `done` is called once, later, unless cancelled. */
 export function loadState(
-  { disk, clock, prepare }: LoadingOptions,
+  { disk, clock, prepare, mayGoOn }: LoadingOptions,
   path: string,
   done: (outcome: LoadedState | DiskError | StorageError) => void,
   mayDrop = false,
@@ -149,6 +151,7 @@ export function loadState(
   let isCancelled = false;
   const slice = (): void => {
     if (isCancelled) return;
+    if (mayGoOn?.() === false) return clock.endOfTurn(slice);
     const untilMs = clock.monotonicMs() + sliceMs;
     try {
       loader ??= new StateLoader(new SnapshotReader(disk, path, true), mayDrop, prepare);

@@ -76,16 +76,17 @@ export function refusalWhenFull(
 }
 
 /**
- * As `refusalWhenFull`, while the disks have no space for more data. As above maxmemory, a script that has deleted something may add data, and so
- * may a read of a consumer group. `isStrict` refuses those too.
+ * As `refusalWhenFull`, while the disks or, without `lacksDisk`, the machines' memory have no space for more data. As above maxmemory, a script
+ * that has deleted something may add data, and so may a read of a consumer group. `isStrict` refuses those too.
  */
-export function refusalWithoutDiskSpace(
+export function refusalWithoutSpace(
   request: Request,
   commands: CommandTable,
   level: number,
-  isStrict: boolean,
+  { isStrict, lacksDisk }: { readonly isStrict: boolean; readonly lacksDisk: boolean },
 ): string | null {
-  const refusal = refusalOfCalls(request, commands, errors.diskNearlyFull, (call) => {
+  const error = lacksDisk ? errors.diskNearlyFull : errors.outOfMemory;
+  const refusal = refusalOfCalls(request, commands, error, (call) => {
     const { command } = call;
     if (needsMemory(call) || command.storesData?.(call.args) === true) return true;
     return (
@@ -93,7 +94,11 @@ export function refusalWithoutDiskSpace(
     );
   });
   if (refusal === null && request.command.runsOthers === true)
-    request.caller = { ...request.caller, noMemory: true, noDiskSpace: rulesAt(level).logsDiskShortage };
+    request.caller = {
+      ...request.caller,
+      noMemory: true,
+      noDiskSpace: lacksDisk && rulesAt(level).logsDiskShortage,
+    };
   return refusal;
 }
 

@@ -36,6 +36,8 @@ export interface ExchangingMember {
   readonly transport: Transport;
   readonly compactor: Compactor;
   readonly tiering: Tiering;
+  /** As in repair/state-release.ts. */
+  readonly stateRelease: { makeSpace(): boolean; snapshotUnused(): void };
   readonly slowWitnesses: { readonly skippedIndex: LogIndex };
   readonly space: Pick<DiskSpace, "fit" | "require">;
 }
@@ -151,12 +153,16 @@ export class SnapshotExchange implements SnapshotHost {
       incoming = (yield* this.#merged(received)) ?? received;
       const prepare: PrepareTier = (keyspace, head) => member.tiering.prepare(keyspace, head);
       const outcome = yield* callback<LoadedState | Error>((done) => {
-        loading = loadState({ ...this.#options, prepare }, incoming.path, done);
+        const mayGoOn = (): boolean => member.stateRelease.makeSpace();
+        loading = loadState({ ...this.#options, prepare, mayGoOn }, incoming.path, done);
       });
       loading = null;
-      if (outcome instanceof Error) return this.#giveUp(incoming, outcome);
-      this.#offer(incoming, outcome, incoming.merged?.size ?? receivedSize);
-      if (outcome.keyspace !== member.replica.stateMachine.keyspace) outcome.keyspace.tier?.close();
+      if (outcome instanceof Error) this.#giveUp(incoming, outcome);
+      else {
+        this.#offer(incoming, outcome, incoming.merged?.size ?? receivedSize);
+        if (outcome.keyspace === member.replica.stateMachine.keyspace) return;
+        outcome.keyspace.tier?.close();
+      }
     } catch (error) {
       if (incoming !== received || !(error instanceof DiskError || error instanceof StorageError))
         throw error;
@@ -164,6 +170,7 @@ export class SnapshotExchange implements SnapshotHost {
     } finally {
       (loading as Loading | null)?.cancel();
     }
+    member.stateRelease.snapshotUnused();
   }
 
   /** Null unless the file is a difference. That is discarded once it has been merged. */

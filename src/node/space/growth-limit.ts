@@ -1,5 +1,6 @@
-// What a leader does when disks are nearly full (snapshots/disk-space.ts). Writes need its own disk and those of a majority, so it refuses the
-// commands that add data once either has no space for more. If only its own disk is the limit, it transfers leadership before that.
+// What a leader does when disks (snapshots/disk-space.ts) or memory (memory-space.ts) are nearly full. Writes need its own and those of a
+// majority, so it refuses the commands that add data once either has no space for more. If only its own is the limit, it transfers
+// leadership before that.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -13,24 +14,80 @@ export interface GrowthLimitOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly config: Config;
   readonly logger: Logger;
-  readonly member: Pick<ClusterMember, "disposition" | "raft" | "replica" | "rules" | "space">;
+  readonly member: Pick<ClusterMember, "disposition" | "memory" | "raft" | "replica" | "rules" | "space">;
+}
+
+/** What the data use up. */
+export interface Resource {
+  /** As a log line begins. */
+  readonly name: string;
+  /** This node's. */
+  readonly space: { readonly growthBytes: number; readonly isShort: boolean; readonly marginBytes: number };
+  /** A write needs so many times its size until it is applied. */
+  readonly writeFactor: number;
+  /** By so many margins a majority must have more space than a leader that transfers leadership. */
+  readonly transferMargins: number;
+  /** By how much the data may grow on a majority. */
+  majorityBytes(ownBytes: number): number;
+  /** Whether followers report it at the cluster's feature level. */
+  isReported(): boolean;
 }
 
 /** Election timeouts between two attempts to transfer leadership: writes wait during each. */
 const pauseTimeouts = 10;
 
-/** One for each member. */
+/** The disks of the member's shard. */
+export function diskOf({ member }: GrowthLimitOptions): Resource {
+  const lagBytes = (matchIndex: LogIndex): number => {
+    const { log, raft, stateMachine } = member.replica;
+    if (matchIndex >= raft.commitIndex) return 0;
+    if (matchIndex + 1 < log.firstIndex) return stateMachine.keyspace.dataBytes;
+    return log.sizeBytesAfter(matchIndex) - log.sizeBytesAfter(raft.commitIndex);
+  };
+  return {
+    name: "The disk",
+    space: member.space,
+    writeFactor: 1,
+    transferMargins: 1,
+    majorityBytes: (ownBytes) => member.raft.majorityGrowthBytes(ownBytes, lagBytes),
+    isReported: () => member.rules.reportsDiskSpace,
+  };
+}
+
+/** The memory of the member's shard. A node of an older build has no protection, so it must not get the leadership for that reason. */
+export function memoryOf({ config, member }: GrowthLimitOptions): Resource {
+  const isOn = config.watch("oom-protection");
+  const isReported = (): boolean => member.rules.reportsMemory;
+  return {
+    name: "The memory",
+    space: member.memory,
+    writeFactor: 3,
+    // Processes with the same data differ by up to a margin.
+    transferMargins: 2,
+    majorityBytes: (ownBytes) =>
+      isOn() && isReported() ? member.raft.majorityMemoryBytes(ownBytes) : ownBytes,
+    isReported,
+  };
+}
+
+/** One for each resource of a member. */
 export class GrowthLimit {
   readonly #options: GrowthLimitOptions;
-  /** By how much the data may grow, as of the last `poll`. Infinity on a follower. */
+  readonly #resource: Resource;
   #growthBytes = Infinity;
   /** The last entry that may have been admitted before growth was refused, and the size of the data after it. */
   #admittedIndex = 0;
   #admittedBytes = 0;
   #nextTransferMs = -Infinity;
 
-  constructor(options: GrowthLimitOptions) {
+  constructor(options: GrowthLimitOptions, resource: Resource) {
     this.#options = options;
+    this.#resource = resource;
+  }
+
+  /** By how much the data may grow, as of the last `poll`. Infinity on a follower. */
+  get growthBytes(): number {
+    return this.#growthBytes;
   }
 
   /** This node leads, and refuses all commands that add data. */
@@ -38,42 +95,37 @@ export class GrowthLimit {
     return this.#growthBytes === 0;
   }
 
-  /** Since then, commands that were let through have added so much that the log's margin is in danger. */
+  /** Since then, commands that were let through have added so much that the margin is in danger. */
   get isExceeded(): boolean {
-    const { replica, space } = this.#options.member;
-    const addedBytes = replica.stateMachine.keyspace.dataBytes - this.#admittedBytes;
-    return this.isReached && addedBytes > space.marginBytes / 8;
+    const addedBytes = this.#options.member.replica.stateMachine.keyspace.dataBytes - this.#admittedBytes;
+    return this.isReached && addedBytes > this.#resource.space.marginBytes / 8;
   }
 
   /** Whether the data may grow by the size of this write, and of those before it that are not applied yet. */
   admits(request: Request): boolean {
     if (this.#growthBytes === Infinity) return true;
-    const bytes = itemBytesOf(request, request.views?.all ?? request.args);
+    const bytes = itemBytesOf(request, request.views?.all ?? request.args) * this.#resource.writeFactor;
     return bytes + this.#options.member.replica.pendingBytes <= this.#growthBytes;
   }
 
   /** To be called when entries have been applied, and periodically. */
   poll(): void {
-    const { raft, replica, space } = this.#options.member;
+    const { raft, replica } = this.#options.member;
+    const { space } = this.#resource;
+    const wasReached = this.isReached;
+    if (!space.isShort) this.#nextTransferMs = -Infinity;
+    this.#growthBytes = Infinity;
+    if (raft.role !== "leader") return;
     const { appliedIndex, keyspace } = replica.stateMachine;
     const ownBytes = space.growthBytes;
-    const majorityBytes = raft.majorityGrowthBytes(ownBytes, this.#lagBytes);
-    const wasReached = this.isReached;
-    this.#growthBytes = raft.role === "leader" ? Math.min(ownBytes, majorityBytes) : Infinity;
-    replica.limitBatches(Math.max(this.#growthBytes / 4, space.marginBytes / 16));
+    const majorityBytes = this.#resource.majorityBytes(ownBytes);
+    this.#growthBytes = Math.min(ownBytes, majorityBytes);
     if (!wasReached) this.#admittedIndex = raft.lastIndex + replica.pendingBatches;
     if (this.isReached && (!wasReached || appliedIndex <= this.#admittedIndex))
       this.#admittedBytes = keyspace.dataBytes;
-    if (!space.isShort) this.#nextTransferMs = -Infinity;
-    else if (majorityBytes > ownBytes + space.marginBytes) this.#transfer();
+    if (space.isShort && majorityBytes > ownBytes + space.marginBytes * this.#resource.transferMargins)
+      this.#transfer();
   }
-
-  readonly #lagBytes = (matchIndex: LogIndex): number => {
-    const { log, raft, stateMachine } = this.#options.member.replica;
-    if (matchIndex >= raft.commitIndex) return 0;
-    if (matchIndex + 1 < log.firstIndex) return stateMachine.keyspace.dataBytes;
-    return log.sizeBytesAfter(matchIndex) - log.sizeBytesAfter(raft.commitIndex);
-  };
 
   #transfer(): void {
     const { clock, config, logger, member } = this.#options;
@@ -82,10 +134,12 @@ export class GrowthLimit {
     if (member.disposition !== "serve" || nowMs < this.#nextTransferMs) return;
     if (raft.transferLeadership(noNode, nowMs) !== null) return;
     // Where followers do not report their space, all may be nearly full. Then each node tries once.
-    this.#nextTransferMs = member.rules.reportsDiskSpace
+    this.#nextTransferMs = this.#resource.isReported()
       ? nowMs + pauseTimeouts * config.get("election-timeout")
       : Infinity;
-    logger.warning("The disk has little space left for data: transferring leadership to another node");
+    logger.warning(
+      `${this.#resource.name} has little space left for data: transferring leadership to another node`,
+    );
     member.replica.settle();
   }
 }

@@ -4,7 +4,7 @@
 import { posix } from "node:path";
 
 /** The text of a file; "" if it cannot be read. */
-type ReadText = (path: string) => string;
+export type ReadText = (path: string) => string;
 
 interface Mount {
   readonly version: 1 | 2;
@@ -13,11 +13,28 @@ interface Mount {
   readonly directory: string;
 }
 
+/** The process's cgroup, or an ancestor. */
+export interface Cgroup {
+  readonly version: 1 | 2;
+  readonly directory: string;
+  /** Infinity without one. */
+  readonly limitBytes: number;
+}
+
 /** Version 1 writes "no limit" as 2^63 less one page. */
 const unlimitedBytesMin = 2 ** 62;
 
-/** A function that gives the current limit, or null if there is none. The mounts are read once: their list can be long. */
+/** A function that gives the current limit, or null if there is none. */
 export function memoryLimitReader(read: ReadText): () => number | null {
+  const readCgroups = cgroupsReader(read);
+  return () => {
+    const bytes = Math.min(...readCgroups().map(({ limitBytes }) => limitBytes));
+    return bytes === Infinity ? null : bytes;
+  };
+}
+
+/** A function that gives the cgroups whose limits apply now. The mounts are read once: their list can be long. */
+export function cgroupsReader(read: ReadText): () => Cgroup[] {
   let mounts: Mount[] = [];
   let hasMounts = false;
   return () => {
@@ -27,12 +44,19 @@ export function memoryLimitReader(read: ReadText): () => number | null {
       mounts = text.split("\n").flatMap(memoryMountIn);
     }
     const cgroups = read("/proc/self/cgroup");
-    const limits = mounts
-      .flatMap((mount) => limitTexts(mount, directoriesOf(mount, cgroups), read))
-      .filter((text) => /^\d+\s*$/.test(text))
-      .map(Number)
-      .filter((bytes) => bytes < unlimitedBytesMin);
-    return limits.length === 0 ? null : Math.min(...limits);
+    return mounts.flatMap((mount) =>
+      directoriesOf(mount, cgroups).map((directory, up) => {
+        const { version } = mount;
+        const limits = limitTexts(version, directory, up === 0, read)
+          .filter((text) => /^\d+\s*$/.test(text))
+          .map(Number);
+        return {
+          version,
+          directory,
+          limitBytes: Math.min(...limits.filter((bytes) => bytes < unlimitedBytesMin)),
+        };
+      }),
+    );
   };
 }
 
@@ -64,12 +88,10 @@ function directoriesOf({ version, root, directory }: Mount, cgroups: string): st
   return [...names.map((_, up) => posix.join(directory, ...names.slice(0, names.length - up))), directory];
 }
 
-function limitTexts({ version }: Mount, directories: readonly string[], read: ReadText): string[] {
-  if (version === 2) return directories.map((directory) => read(`${directory}/memory.max`));
-  return directories.flatMap((directory, up) => {
-    const limit = read(`${directory}/memory.limit_in_bytes`);
-    if (up > 0) return read(`${directory}/memory.use_hierarchy`).trim() === "0" ? [] : [limit];
-    // This figure includes the ancestors that a container cannot see.
-    return [limit, /^hierarchical_memory_limit (\d+)$/m.exec(read(`${directory}/memory.stat`))?.[1] ?? ""];
-  });
+function limitTexts(version: Mount["version"], directory: string, isOwn: boolean, read: ReadText): string[] {
+  if (version === 2) return [read(`${directory}/memory.max`)];
+  const limit = read(`${directory}/memory.limit_in_bytes`);
+  if (!isOwn) return read(`${directory}/memory.use_hierarchy`).trim() === "0" ? [] : [limit];
+  // This figure includes the ancestors that a container cannot see.
+  return [limit, /^hierarchical_memory_limit (\d+)$/m.exec(read(`${directory}/memory.stat`))?.[1] ?? ""];
 }

@@ -4,6 +4,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import type { AddressSpaceLimit } from "../calls.ts";
+import { pageBytes } from "../posix.ts";
 
 /** Leads to the file that this process runs, also after that was renamed or removed. */
 export const runningImage = "/proc/self/exe";
@@ -48,9 +49,20 @@ export function cpuTime(): { usedMs: number; waitedMs: number } | null {
 
 /** See `MemoryCalls`. */
 export function residentFileShare(): number {
-  // In pages: all, resident, resident and backed by files.
-  const [, resident = 0, shared = 0] = textOf("/proc/self/statm").split(" ").map(Number);
+  const { resident, shared } = residentPages();
   return resident > 0 ? shared / resident : 0;
+}
+
+/** See `MemoryGauge`. */
+export function processBytes(): number | null {
+  const { resident, shared } = residentPages();
+  return resident > 0 ? (resident - shared) * pageBytes() : null;
+}
+
+/** All resident pages, and those that are backed by files. */
+function residentPages(): { resident: number; shared: number } {
+  const [, resident = 0, shared = 0] = textOf("/proc/self/statm").split(" ").map(Number);
+  return { resident, shared };
 }
 
 /** See `ProcessCalls`. */

@@ -6,6 +6,7 @@ import type { Platform } from "../calls.ts";
 import { portable } from "../portable.ts";
 import { openClock } from "../posix.ts";
 import { systemFunctions } from "../system-library.ts";
+import { systemMemoryReader } from "./available-memory.ts";
 import { memoryLimitReader } from "./cgroup.ts";
 import { fetchEndOf, readCached } from "./cached-reads.ts";
 import { dropFromCache, freeBlocks, takeBlocks } from "./file-blocks.ts";
@@ -39,6 +40,8 @@ export const linux: Platform = {
   // PIPE_BUF does not depend on the page size.
   pipeWriteBytes: 4096,
 
+  systemMemory: systemMemoryReader(kernel.textOf),
+  processBytes: kernel.processBytes,
   releaseBytes,
   preferLargePages,
   detachFromFile,

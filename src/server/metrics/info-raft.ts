@@ -186,7 +186,7 @@ function leaders({ leaders: { changes } }: RaftStatus): readonly Field[] {
     ]);
 }
 
-function log({ disk, log: status }: RaftStatus): readonly Field[] {
+function log({ disk, log: status, memory }: RaftStatus): readonly Field[] {
   const { slowSyncs } = status;
   return [
     ["raft_log_entries", status.entryCount],
@@ -199,6 +199,10 @@ function log({ disk, log: status }: RaftStatus): readonly Field[] {
     ["raft_disk_refuses_growth", yesNo(disk.refusesGrowth)],
     ["raft_disk_missing_bytes", disk.missingBytes],
     ["raft_disk_reserve_bytes", disk.reserveBytes],
+    ["raft_memory_protected", yesNo(memory.isProtected)],
+    ["raft_memory_nearly_full", yesNo(memory.isNearlyFull)],
+    ["raft_memory_refuses_growth", yesNo(memory.refusesGrowth)],
+    ...(memory.slackBytes === null ? [] : [["raft_memory_left_bytes", memory.slackBytes] as const]),
     ["raft_cache_memory_size", status.cacheBytes],
     ["raft_cache_entries", status.cacheEntries],
     ["raft_client_attached_entries", status.clientAttachedEntries],

@@ -66,6 +66,16 @@ const rows: readonly Row[] = [
     ({ disk }) => disk.missingBytes,
   ],
   [
+    "memory_nearly_full",
+    "1 while the node's machine or cgroup has no memory for more data.",
+    ({ memory }) => flag(memory.isNearlyFull),
+  ],
+  [
+    "memory_refuses_growth",
+    "1 while this leader refuses commands that add data, because its memory or that of a majority is nearly full.",
+    ({ memory }) => flag(memory.refusesGrowth),
+  ],
+  [
     "pending_proposals",
     "Writes from this node's clients that are waiting to be committed.",
     ({ log }) => log.clientAttachedEntries,
@@ -86,6 +96,10 @@ export function addRaftMetrics(text: MetricText, status: RaftStatus, nowSeconds:
   if (madeAtSeconds !== null) {
     const help = "Seconds since this process last made a snapshot.";
     text.single(`${prefix}snapshot_age_seconds`, help, nowSeconds - madeAtSeconds);
+  }
+  if (status.memory.slackBytes !== null) {
+    const help = "Memory that is left for more data on this node; negative if the node lacks some.";
+    text.single(`${prefix}memory_left_bytes`, help, status.memory.slackBytes);
   }
   if (status.currentCopies !== null) {
     const help = "Data voters that keep up with this leader's log, including the leader.";

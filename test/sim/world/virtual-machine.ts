@@ -55,6 +55,8 @@ export class VirtualMachine {
   /** The node was removed from its cluster and its process has ended with status 0. */
   hasLeft = false;
   diskSpeed = usualDiskSpeed;
+  /** All memory of the machine, and what other processes use of it. */
+  readonly memory = { limitBytes: Infinity, otherBytes: 0 };
   /** How long each read of a log or snapshot file takes while the node is loading. */
   loadingReadMs = { log: 0, snapshot: 0 };
   /** When all that its disk has begun in the background will have ended. */
@@ -208,6 +210,7 @@ export class VirtualMachine {
       isForPeersOnly: this.#options.isForPeersOnly ?? false,
       featureLevel: this.featureLevel,
       firstRequestId: this.firstRequestId,
+      memory: this.memory,
       ...(commands === undefined ? {} : { commands }),
       ...(siblings === undefined ? {} : { siblings }),
       events: {

@@ -68,6 +68,8 @@ export interface ProcessOptions {
   readonly featureLevel: number;
   /** As in VirtualMachine. */
   readonly firstRequestId: number | null;
+  /** As in VirtualMachine. */
+  readonly memory: VirtualMachine["memory"];
   readonly commands?: CommandTable;
   /** As in WorldOptions. */
   readonly siblings?: readonly string[];
@@ -152,6 +154,7 @@ export class VirtualProcess implements Station {
       siblings: options.siblings && siblingsAt(options.siblings),
       archive: store?.archiveFor(this),
       ...virtualHost,
+      memoryGauge: this.#memoryGauge(),
       ...addressesOf(this.config, options),
       events: {
         changed: () => undefined,
@@ -172,6 +175,20 @@ export class VirtualProcess implements Station {
       this.server.messaging.source.trackingChanged();
       this.node.life.start((error) => error === null || this.#exitWith(error));
     });
+  }
+
+  /** The process is as large as its keys. */
+  #memoryGauge(): MemorySpaceOptions["memoryGauge"] {
+    const { memory } = this.#options;
+    const processBytes = (): number => this.node.member?.replica.stateMachine.keyspace.residentBytes ?? 0;
+    const systemMemory = (): SystemMemory | null =>
+      memory.limitBytes === Infinity
+        ? null
+        : {
+            limitBytes: memory.limitBytes,
+            availableBytes: memory.limitBytes - memory.otherBytes - processBytes(),
+          };
+    return { processBytes, systemMemory, collectGarbage: () => undefined };
   }
 
   /** Opens the directory as a second process does that is started by mistake; gives why it cannot, null if it can. */

@@ -1,0 +1,224 @@
+// How much memory a node has left for data. It is measured, and not derived from `used_memory`, which can be a fifth of what the data take or
+// a hundred times as much, and which knows nothing of garbage, indexes, clients or other processes.
+//
+//   available  what the machine and the cgroups can still give to this process (platform/linux/available-memory.ts)
+//   margin     what is kept for writes under way, snapshots and garbage: 64 MB and a sixteenth of the memory in use, at most a seventh of the limit
+//   reusable   what deletions have freed within the process, and the allocator has not returned to the system
+//   slack      available + reusable - margin. Below 0 the memory is *nearly full*, and the data must not grow.
+//
+// growth-limit.ts keeps the data within the slack, and server/garbage-limit.ts collects garbage before it uses the slack up.
+
+import type { Clock } from "../../base/clock.ts";
+import type { Logger } from "../../base/logger.ts";
+import { humanBytes } from "../../base/numbers/human-bytes.ts";
+import type { Config } from "../../config/config.ts";
+import type { MemoryGauge } from "../../platform/platform.ts";
+import type { Replica } from "../replica/replica.ts";
+
+export interface MemorySpaceOptions {
+  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly config: Config;
+  readonly logger: Logger;
+  /** Left out where memory has no limit. */
+  readonly memoryGauge?: (MemoryGauge & { readonly collectGarbage: () => void }) | undefined;
+  /** Not used before `tick`. */
+  readonly member: { readonly replica: Replica };
+}
+
+/** The size of the data in memory, and that of the process. */
+interface Sizes {
+  readonly dataBytes: number;
+  readonly processBytes: number;
+}
+
+const megabyte = 1024 * 1024;
+const marginBytesMin = 64 * megabyte;
+const marginShare = 1 / 16;
+const marginLimitShare = 1 / 7;
+/** The margin counts the memory of other processes, which may be nodes too, until the sum is so many times this one's. */
+const sharingFactor = 4;
+/** The share of the margin that nothing may use, neither writes under way nor data in the place of deleted ones. */
+const untouchedShare = 1 / 4;
+/** A node with more slack than this counts as having no limit, and measures only once a second. */
+const slackBytesMax = 4096 * megabyte;
+const distantIntervalMs = 1000;
+/** Between two measurements of the process while entries are applied. One takes 10 µs. */
+const sampleIntervalMs = 5;
+/** The whole system is measured again when the process has changed by this share of the slack, and by a megabyte. */
+const remeasuredShare = 1 / 16;
+/** How much of the amplification is left after one more sample. A process grows in steps, so most samples show none. */
+const amplificationDecay = 0.8;
+/** Data that hover around the limit must not fill the node's log with lines about it. */
+const reportIntervalMs = 10_000;
+
+/** One for each member. It measures nothing while the node is idle and has enough memory. */
+export class MemorySpace {
+  marginBytes = 0;
+  /** Null while it is not known, and with `oom-protection no`. */
+  slackBytes: number | null = null;
+  /** The anonymous memory of this process. */
+  processBytes = 0;
+  /** This node takes part in refusing growth: the slack is known, and no `maxmemory` that it can reach is in force. */
+  isProtected = false;
+  isNearlyFull = false;
+  /** How much writes under way may need: 0 while the memory is nearly full, Infinity while it is far from that or not protected. */
+  growthBytes = Infinity;
+  /** The memory that a byte of the log has recently taken; at least 1. A script or `SUNIONSTORE` can take far more than its size. */
+  amplification = 1;
+  readonly #options: MemorySpaceOptions;
+  readonly #isOn: () => boolean;
+  /** As of the last measurement of the system, with the size of the process then. */
+  #limitBytes = Infinity;
+  #availableBytes = Infinity;
+  #measuredProcessBytes = 0;
+  #measuredMs = -Infinity;
+  /** Whether anything has happened since that measurement. */
+  #isStale = true;
+  #sampledMs = -Infinity;
+  #sampled = { index: 0, dataBytes: 0, processBytes: 0 };
+  /** When the data were largest while the memory was last nearly full; null once the process has shrunk. */
+  #fullest: Sizes | null = null;
+  #isReported = false;
+  #nextReportMs = 0;
+
+  constructor(options: MemorySpaceOptions) {
+    this.#options = options;
+    this.#isOn = options.config.watch("oom-protection");
+  }
+
+  /** Growth is refused soon, so a node with more memory should lead. */
+  get isShort(): boolean {
+    return this.growthBytes < 1.25 * this.marginBytes;
+  }
+
+  /** `growthBytes` for the leader, which does not know what this follower has yet to apply. */
+  get reportedGrowthBytes(): number {
+    const { growthBytes } = this;
+    if (growthBytes === 0 || growthBytes === Infinity) return growthBytes;
+    const leftBytes = growthBytes - this.#options.member.replica.unappliedBytes;
+    return Math.floor(Math.max(this.marginBytes / 2, leftBytes));
+  }
+
+  /** The garbage from which a collection is due at the latest. */
+  get garbageBytesMax(): number {
+    return this.growthBytes === Infinity ? Infinity : Math.max(this.slackBytes! / 2, this.marginBytes / 8);
+  }
+
+  /** Whether the slack is gone right now, with or without `maxmemory`. It measures, which takes 0.1 ms. */
+  isUsedUp(): boolean {
+    this.#measure();
+    return this.slackBytes !== null && this.slackBytes < 0;
+  }
+
+  /** Frees all garbage at once. */
+  collectGarbage(): void {
+    this.#options.memoryGauge?.collectGarbage();
+  }
+
+  /** Entries have been applied. Cheap, except every few milliseconds on a node that has less than some gigabytes left. */
+  applied(): void {
+    this.#isStale = true;
+    if (this.growthBytes === Infinity) return;
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs - this.#sampledMs < sampleIntervalMs) return;
+    this.#sampledMs = nowMs;
+    this.processBytes = this.#options.memoryGauge!.processBytes() ?? this.processBytes;
+    const changedBytes = Math.abs(this.processBytes - this.#measuredProcessBytes);
+    if (changedBytes > Math.max(megabyte, this.slackBytes! * remeasuredShare)) this.#measure();
+    else this.#compute();
+    this.#learnAmplification();
+  }
+
+  /** To be called periodically. */
+  tick(): void {
+    const { clock, member, memoryGauge } = this.#options;
+    if (memoryGauge === undefined) return;
+    const isNear = this.slackBytes !== null && this.slackBytes < this.marginBytes + this.processBytes / 4;
+    this.#isStale ||= !member.replica.stateMachine.isLoaded || this.#isOn() !== (this.slackBytes !== null);
+    const isDue = this.growthBytes < Infinity || clock.monotonicMs() - this.#measuredMs >= distantIntervalMs;
+    if ((this.#isStale || isNear) && isDue) this.#measure();
+    else this.#compute();
+    this.#report();
+  }
+
+  /** A process that is out of file descriptors keeps its last figures. */
+  #measure(): void {
+    const { clock, memoryGauge } = this.#options;
+    this.#measuredMs = clock.monotonicMs();
+    this.#isStale = false;
+    const system = this.#isOn() ? (memoryGauge?.systemMemory() ?? null) : null;
+    if (system !== null) {
+      this.#limitBytes = system.limitBytes;
+      this.#availableBytes = system.availableBytes;
+      this.processBytes = this.#measuredProcessBytes = memoryGauge!.processBytes() ?? this.processBytes;
+    }
+    this.#compute();
+  }
+
+  #compute(): void {
+    const { limits, residentBytes, tier } = this.#options.member.replica.stateMachine.keyspace;
+    const { processBytes } = this;
+    const limitBytes = this.#limitBytes;
+    if (!this.#isOn() || limitBytes === Infinity) {
+      this.slackBytes = null;
+      this.isProtected = this.isNearlyFull = false;
+      this.growthBytes = Infinity;
+      return;
+    }
+    const availableBytes = this.#availableBytes - (processBytes - this.#measuredProcessBytes);
+    const usedBytes = Math.min(
+      Math.max(processBytes, limitBytes - availableBytes),
+      sharingFactor * processBytes,
+    );
+    const marginBytes = Math.min(limitBytes * marginLimitShare, marginBytesMin + usedBytes * marginShare);
+    this.marginBytes = marginBytes;
+    const slackBytes = Math.floor(availableBytes + this.#reusableBytes(residentBytes) - marginBytes);
+    this.slackBytes = slackBytes;
+    // With a tier, maxmemory also counts the data on disk.
+    this.isProtected = limits.memoryBytes === 0 || (limits.memoryBytes >= limitBytes && tier === null);
+    const wasNearlyFull = this.isNearlyFull;
+    this.isNearlyFull = this.isProtected && slackBytes < (wasNearlyFull ? marginBytes / 16 : 0);
+    if (this.isNearlyFull && (!wasNearlyFull || residentBytes > (this.#fullest?.dataBytes ?? 0)))
+      this.#fullest = { dataBytes: residentBytes, processBytes };
+    if (this.isNearlyFull) this.growthBytes = 0;
+    else if (!this.isProtected || slackBytes > slackBytesMax) this.growthBytes = Infinity;
+    else this.growthBytes = Math.floor(slackBytes + marginBytes * (1 - untouchedShare));
+  }
+
+  /** A process that has shrunk has returned that memory, and one that has grown has not reused it. */
+  #reusableBytes(dataBytes: number): number {
+    const fullest = this.#fullest;
+    if (fullest === null) return 0;
+    const bytesMax = this.marginBytes * (1 - untouchedShare);
+    const shrunkBytes = fullest.processBytes - this.processBytes;
+    if (shrunkBytes > bytesMax) this.#fullest = null;
+    return Math.max(0, Math.min(fullest.dataBytes - dataBytes, bytesMax) - Math.abs(shrunkBytes));
+  }
+
+  #learnAmplification(): void {
+    const { log, stateMachine, unappliedBytes } = this.#options.member.replica;
+    const before = this.#sampled;
+    const index = stateMachine.appliedIndex;
+    if (index === before.index) return;
+    const { processBytes } = this;
+    const dataBytes = stateMachine.keyspace.residentBytes;
+    this.#sampled = { index, dataBytes, processBytes };
+    if (before.index + 1 < log.firstIndex || index < before.index) return;
+    const loggedBytes = Math.max(1, log.sizeBytesAfter(before.index) - unappliedBytes);
+    const grownBytes = Math.max(processBytes - before.processBytes, dataBytes - before.dataBytes);
+    this.amplification = Math.max(1, this.amplification * amplificationDecay, grownBytes / loggedBytes);
+  }
+
+  #report(): void {
+    const { clock, logger } = this.#options;
+    if (this.isNearlyFull === this.#isReported || clock.monotonicMs() < this.#nextReportMs) return;
+    this.#isReported = this.isNearlyFull;
+    this.#nextReportMs = clock.monotonicMs() + reportIntervalMs;
+    if (!this.isNearlyFull) return logger.notice("There is memory for more data again");
+    logger.warning(
+      `The memory is nearly full: this process uses ${humanBytes(this.processBytes)}, and its machine or cgroup has ` +
+        `${humanBytes(this.#availableBytes)} left of ${humanBytes(this.#limitBytes)}. Once that is so on the leader or a majority, ` +
+        "commands that add data get OOM. Delete keys, or add memory",
+    );
+  }
+}

@@ -1,0 +1,33 @@
+// Cgroups with a memory limit, below the one of this process. Only version 1 lets a process that is in a cgroup itself do that.
+
+import { accessSync, constants, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+function ownDirectory() {
+  const own = /^\d+:memory:(.*)$/m.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1];
+  return own === undefined ? null : `/sys/fs/cgroup/memory${own}`;
+}
+
+export function canLimitMemory() {
+  try {
+    accessSync(ownDirectory() ?? "", constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Returns a script that runs the node's executable in a new cgroup. The cgroup is removed when the test ends. */
+export function limitMemory(place, node, limitBytes) {
+  const directory = join(ownDirectory(), `vlot-test-${process.pid}-${node.port}`);
+  mkdirSync(directory);
+  writeFileSync(join(directory, "memory.limit_in_bytes"), String(limitBytes));
+  place.atEnd(async () => {
+    if (node.isRunning) await node.kill();
+    rmdirSync(directory);
+  });
+  const script = join(place.folder, `${node.name}.sh`);
+  const text = `#!/bin/sh\necho $$ > '${directory}/cgroup.procs' && exec '${node.executable}' "$@"\n`;
+  writeFileSync(script, text, { mode: 0o755 });
+  return script;
+}

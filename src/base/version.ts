@@ -3,7 +3,7 @@
 /** Put in by the build; absent when the sources run as they are. */
 declare const VLOT_COMMIT: string | undefined;
 
-/** vlot's own version, the same as in package.json. Its second number is `featureLevel`; docs/upgrades.md has a row for each. */
+/** vlot's own version, the same as in package.json. Its second number is `featureLevel`; docs/reference/upgrades.md has a row for each. */
 export const vlotVersion = "0.18.0";
 
 /** The git commit that this executable was built from: 12 hex digits, with `-dirty` when files had changed. */

@@ -1,5 +1,5 @@
 // The shape of one row of the option table, and the types that follow from it. From a row come the flag, the environment
-// variable, the line of the configuration file, CONFIG GET and SET, `--help` and the table in docs/configuration.md; nothing about
+// variable, the line of the configuration file, CONFIG GET and SET, `--help` and the table in docs/reference/options.md; nothing about
 // an option is said a second time. What an option means is known only where it is used.
 
 import type { TimeUnit } from "./time-value.ts";
@@ -49,7 +49,7 @@ interface RowBase {
   readonly scope?: "cluster";
   /** In the notation of the configuration file; empty when left out. */
   readonly default?: string;
-  /** Plain English, with the trade-off. Shown by `--help` and in docs/configuration.md. */
+  /** Plain English, with the trade-off. Shown by `--help` and in docs/reference/options.md. */
   readonly help: string;
   /** RedisRaft's: also known as `raft.<name>`, and listed so. `shared`: listed without the prefix as well. */
   readonly raft?: true | "shared";

@@ -2,7 +2,7 @@
 // command has changed anything, so every replica refuses the same.
 //
 // When the log is replayed after a loss, a command may already have been answered with a result that came from the bytes. Nobody can compute
-// that result again, so the keys that the command may have written become lost too. docs/safety.md has the argument.
+// that result again, so the keys that the command may have written become lost too. docs/internals/safety.md has the argument.
 
 import { corruptValueText } from "../base/corrupt-value.ts";
 import { mayHaveChanged } from "../keyspace/key-marks.ts";

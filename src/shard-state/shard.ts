@@ -2,7 +2,7 @@
 // received from other shards. It is the same on all replicas of the shard, which consult it before each command.
 //
 // Only the log of a migration's target transfers ownership of a slot. Between the source's FENCE and the target's decision, no
-// shard serves the slot. docs/safety.md shows that each slot has exactly one owner under any failure.
+// shard serves the slot. docs/internals/safety.md shows that each slot has exactly one owner under any failure.
 
 import type { LevelRules } from "../base/level-rules.ts";
 import { assert } from "../base/assert.ts";

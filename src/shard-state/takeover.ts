@@ -4,7 +4,7 @@
 //   REPLACE   sets the new owners of the slots (takeover-plan.ts); the fenced slots are served here again, or released
 //
 // The new shard starts only after all survivors have applied both. A shard that receives a BAR for itself stops serving.
-// docs/safety.md has the argument.
+// docs/internals/safety.md has the argument.
 
 import type { OutgoingMigration } from "./migration.ts";
 import { finalSuccessorOf, type LostShard, type ShardGossip, unknownNode } from "./remote-shard.ts";

@@ -1,4 +1,4 @@
-// One shard's replicated state of cross-shard transactions (docs/safety.md has the protocol).
+// One shard's replicated state of cross-shard transactions (docs/internals/safety.md has the protocol).
 //
 //   prepared    parts whose keys are locked, and reservations. Only the decision of the transaction's home ends one, or its next round.
 //   decisions   at the home: commits that some participant may not have finished

@@ -127,7 +127,7 @@ const sessions: readonly (readonly [string, ...string[]])[] = [
   ],
 ];
 
-/** Valkey 9.1.0 lets these reach a database that the user does not have (docs/security.md). */
+/** Valkey 9.1.0 lets these reach a database that the user does not have (docs/reference/security.md). */
 const stricter = ["cluster|countkeysinslot", "cluster|getkeysinslot", "copy", "move", "psync", "sync"];
 
 const ask = (targets: SocketTarget[], ...lines: string[]): Promise<(readonly string[])[]> =>

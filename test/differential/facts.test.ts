@@ -100,7 +100,7 @@ function testFacts(redis: () => RedisServer, commands: readonly Command[]): void
     if (command.scope !== "data" || command.group === "raft") continue;
     test(`of ${fullName} are those of the real server`, async () => {
       const theirs = await factsOfRedis(redis().socketPath, fullName);
-      // A TTL of a field takes memory, and the flag decides the results of released log entries (docs/differences.md).
+      // A TTL of a field takes memory, and the flag decides the results of released log entries (docs/reference/differences.md).
       if (/^hp?expire(at)?$/.test(fullName)) theirs.flags.unshift("denyoom");
       expect(ownFacts(command)).toEqual(theirs);
     });

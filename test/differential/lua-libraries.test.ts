@@ -8,7 +8,7 @@
 //   bit.tohex                     a width of -2^31, which crashes older servers
 //   cjson.encode                  keys just below 2^31 with the check for sparse arrays switched off
 //
-// The sign of a NaN that is computed or parsed is not compared: vlot fixes it, so that replicas agree (docs/differences.md).
+// The sign of a NaN that is computed or parsed is not compared: vlot fixes it, so that replicas agree (docs/reference/differences.md).
 
 import { expect, test } from "bun:test";
 import { InProcessTarget } from "./targets/in-process-target.ts";

@@ -198,7 +198,7 @@ withRedis(
         const ask = [["ACL", "CAT", category]];
         const [our = []] = (await ours.exchange(ask)).map(textsOf);
         const [their = []] = (await theirs.exchange(ask)).map(textsOf);
-        // As in Redis 8 (docs/differences.md).
+        // As in Redis 8 (docs/reference/differences.md).
         if (category === "blocking") their.push("wait", "waitaof");
         const ofBoth = (names: readonly string[]): readonly string[] =>
           names.filter((name) => ourCommands.includes(name) && theirCommands.includes(name)).sort();

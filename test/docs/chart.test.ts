@@ -80,8 +80,8 @@ test("the chart has vlot's version", () => {
   expect(Bun.YAML.parse(read("Chart.yaml"))).toMatchObject({ version: vlotVersion, appVersion: vlotVersion });
 });
 
-test("docs/kubernetes.md names every value", () => {
-  const page = readFileSync(join(root, "docs", "kubernetes.md"), "utf8");
+test("docs/reference/kubernetes.md names every value", () => {
+  const page = readFileSync(join(root, "docs", "reference", "kubernetes.md"), "utf8");
   const values = Bun.YAML.parse(read("values.yaml")) as Record<string, object>;
   const names = Object.entries(values).flatMap(([name, value]) => {
     const isGroup = typeof value === "object" && !page.includes(`| \`${name}\` |`);

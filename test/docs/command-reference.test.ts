@@ -66,7 +66,7 @@ for (const release of ["redis-7.2", "redis-8.8", "valkey-9.1"] as const) {
 }
 
 test("raft-commands.md has every RAFT command and subcommand", () => {
-  const { text = "" } = pages.find(({ path }) => path === "docs/raft-commands.md") ?? {};
+  const { text = "" } = pages.find(({ path }) => path === "docs/reference/raft-commands.md") ?? {};
   const forms = listedCommands
     .filter(({ command }) => command.group === "raft")
     .flatMap(({ title, command: { arguments: args } }) =>

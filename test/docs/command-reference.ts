@@ -1,4 +1,4 @@
-// Generates the tables of docs/commands.md from the command table and from what the other pages say about single commands.
+// Generates the tables of docs/reference/commands.md from the command table and from what the other pages say about single commands.
 
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { syntaxOf } from "../../src/commands/syntax.ts";
@@ -152,7 +152,7 @@ function loggingOf({ title, command }: ListedCommand): string {
   return reportsSubscribers || indirectlyLogged.includes(title) ? "indirectly" : "no";
 }
 
-/** The names of the commands that only nodes send, for docs/raft-commands.md. */
+/** The names of the commands that only nodes send, for docs/reference/raft-commands.md. */
 export function internalCommandList(): string {
   const names = allCommands.filter(isBetweenNodes).map(({ name }) => `\`${name.toUpperCase()}\``);
   return `${names.sort().join(", ")}\n`;

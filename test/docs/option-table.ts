@@ -1,10 +1,10 @@
-// Generates the tables of docs/configuration.md from the option table.
+// Generates the tables of docs/reference/options.md from the option table.
 
 import { placeholder, rangeOf } from "../../src/config/help.ts";
 import { optionGroups, type OptionRow } from "../../src/config/option.ts";
 import { options } from "../../src/config/options.ts";
 import { inapplicableGroups } from "../../src/config/inapplicable-settings.ts";
-/** The tables of all options for docs/configuration.md, in Markdown. */
+/** The tables of all options for docs/reference/options.md, in Markdown. */
 export function optionTable(): string {
   const parts = optionGroups.map((group) => {
     const rows = options

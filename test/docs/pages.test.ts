@@ -3,7 +3,7 @@
 
 import { expect, test } from "bun:test";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { differencesTable } from "../differential/comparison/expected-differences.ts";
 import { changesTable } from "../releases/changed-results.ts";
 import { commandTables, internalCommandList } from "./command-reference.ts";
@@ -30,12 +30,13 @@ function leadsSomewhere(from: string, link: string): boolean {
   return anchor === undefined || pages.some(({ path, anchors }) => path === target && anchors.has(anchor));
 }
 
-test("the index names every page, and README.md names the index", () => {
-  const [readme, ...others] = pages;
-  const index = others.find(({ path }) => path === "docs/README.md");
-  const names = others.filter((page) => page !== index).map(({ path }) => basename(path));
-  expect(names.filter((name) => index?.text.includes(`(${name})`) !== true)).toEqual([]);
-  expect(readme?.text).toContain("(docs/README.md)");
+test("an index names every page, and README.md names the first index", () => {
+  const indexes = pages.filter(({ path }) => path.endsWith("/README.md"));
+  const isNamed = (path: string): boolean =>
+    indexes.some((index) => index.text.includes(`(${relative(dirname(index.path), path)})`));
+  const unnamed = pages.map(({ path }) => path).filter((path) => !isNamed(path));
+  expect(unnamed).toEqual(["README.md", "docs/README.md"]);
+  expect(pages[0]?.text).toContain("(docs/README.md)");
 });
 
 test("a command line with follower-mode standalone also has cluster-enabled no", () => {
@@ -51,15 +52,15 @@ test("README.md can be read to its end", () => {
 });
 
 test.each([
-  ["docs/configuration.md", "options", optionTable],
-  ["docs/configuration.md", "inapplicable", inapplicableTable],
-  ["docs/differences.md", "differences", differencesTable],
+  ["docs/reference/options.md", "options", optionTable],
+  ["docs/reference/options.md", "inapplicable", inapplicableTable],
+  ["docs/reference/differences.md", "differences", differencesTable],
   // It reads the pages again, because it repeats the table above.
-  ["docs/commands.md", "commands", () => commandTables(readPages())],
-  ["docs/upgrades.md", "changes-16", () => changesTable(16)],
-  ["docs/upgrades.md", "changes-15", () => changesTable(15)],
-  ["docs/upgrades.md", "changes-14", () => changesTable(14)],
-  ["docs/raft-commands.md", "internal", internalCommandList],
+  ["docs/reference/commands.md", "commands", () => commandTables(readPages())],
+  ["docs/reference/upgrades.md", "changes-16", () => changesTable(16)],
+  ["docs/reference/upgrades.md", "changes-15", () => changesTable(15)],
+  ["docs/reference/upgrades.md", "changes-14", () => changesTable(14)],
+  ["docs/reference/raft-commands.md", "internal", internalCommandList],
 ])("%s holds the table of %s", (path, name, table) => {
   const text = readFileSync(join(root, path), "utf8");
   const from = text.indexOf("\n", text.indexOf(`<!-- ${name}: generated`)) + 1;
@@ -87,13 +88,15 @@ test("a measured figure stands once; README.md may repeat it", () => {
   const places = new Map<string, Set<string>>();
   // The defaults and bounds of options are no measurements.
   for (const { path, prose } of pages.filter(
-    (page) => page.path !== "README.md" && page.path !== "docs/configuration.md",
+    (page) => page.path !== "README.md" && page.path !== "docs/reference/options.md",
   )) {
     for (const [figure] of prose.matchAll(measured)) {
       const found = places.get(figure) ?? new Set();
       places.set(figure, found.add(path));
     }
   }
-  const repeated = [...places].filter(([, found]) => found.size > 1 && found.has("docs/performance.md"));
+  const repeated = [...places].filter(
+    ([, found]) => found.size > 1 && found.has("docs/reference/performance.md"),
+  );
   expect(repeated.map(([figure, found]) => `${figure}: ${[...found].join(", ")}`)).toEqual([]);
 });

@@ -1,6 +1,6 @@
 // README.md and the pages under docs/, taken apart for the tests that hold them to their word.
 
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 export const root = join(import.meta.dir, "..", "..");
@@ -25,7 +25,7 @@ export interface Page {
 const fenced = /^```(\w*)\n([\s\S]*?)^```$/gm;
 
 export function readPages(): readonly Page[] {
-  const names = readdirSync(join(root, "docs")).filter((name) => name.endsWith(".md"));
+  const names = [...new Bun.Glob("**/*.md").scanSync(join(root, "docs"))];
   return ["README.md", ...names.sort().map((name) => `docs/${name}`)].map(readPage);
 }
 

@@ -1,4 +1,4 @@
-// Every way in which the current build answers a client of one node otherwise than a released build. The tables in docs/upgrades.md are
+// Every way in which the current build answers a client of one node otherwise than a released build. The tables in docs/reference/upgrades.md are
 // generated from it. An input that worked in a release and now finds nothing or is refused belongs here only if its old result was wrong.
 
 import type { Args } from "../differential/targets/target.ts";
@@ -175,7 +175,7 @@ export const changedResults: readonly ChangedResult[] = [
   {
     from: [15],
     commands: /^config\|(set|get)$/,
-    note: "`CONFIG SET` accepts any value again for an option of a Redis module that has [no effect](configuration.md#options-without-effect).",
+    note: "`CONFIG SET` accepts any value again for an option of a Redis module that has [no effect](options.md#options-without-effect).",
     setting: strict,
     example: ["CONFIG SET bf-error-rate 0.5"],
     accepts: (before, now, { args }) =>

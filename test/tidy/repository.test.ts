@@ -17,7 +17,7 @@ test("the version is said once in two places", () => {
 
 test("the version rises with the feature level, and the upgrade table has a row for it", () => {
   expect(vlotVersion.split(".")[1]).toBe(String(featureLevel));
-  expect(read("docs/upgrades.md")).toContain(`| ${vlotVersion} | ${featureLevel} |`);
+  expect(read("docs/reference/upgrades.md")).toContain(`| ${vlotVersion} | ${featureLevel} |`);
 });
 
 test("packages are pinned", () => {

@@ -40,7 +40,7 @@ export const passingRefusal = /\b(BGSAVE|BUSY|LOADING|MASTERDOWN|NOMASTERLINK)\b
 const advice: Readonly<Record<string, string>> = {
   NOAUTH: "Give a password: redis://:password@host:port, or redis://user:password@host:port.",
   WRONGPASS: "The user or the password is wrong.",
-  NOPERM: "See docs/import.md for the permissions that the user needs.",
+  NOPERM: "See docs/reference/import.md for the permissions that the user needs.",
   LOADING: "The source is still loading its data: try again when it is ready.",
   MASTERDOWN: "The source is a replica that has lost its master: import from the master.",
   NOMASTERLINK: "The source is a replica that has lost its master: import from the master.",

@@ -5,7 +5,7 @@
 //   another member is healthy                   the state is rebuilt from that member's snapshot and the log
 //   an entry needs the value                    the leader logs that the key is lost from that entry on (loss-decision.ts)
 //
-// Otherwise the keys stay corrupt, and the node serves the others. docs/safety.md has the argument.
+// Otherwise the keys stay corrupt, and the node serves the others. docs/internals/safety.md has the argument.
 
 import type { Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";

@@ -20,7 +20,9 @@ const threeNodesOf = (name) => `${name}, 3 nodes`;
 
 export async function applications(options) {
   if (peers[peer].path === null)
-    throw new Error(`the section applications needs ${peers[peer].variable}; see docs/contributing.md`);
+    throw new Error(
+      `the section applications needs ${peers[peer].variable}; see docs/internals/contributing.md`,
+    );
   const servers = [];
   for (const build of options.builds)
     servers.push(await startVlot(build.name, build, 1), await startVlot(threeNodesOf(build.name), build, 3));

@@ -48,7 +48,8 @@ interface Result {
 /** Measures the first build. */
 export async function gateway(options: Options): Promise<Report> {
   const { path, variable } = realServers["redis-8.8"];
-  if (path === null) throw new Error(`the section gateway needs ${variable}; see docs/contributing.md`);
+  if (path === null)
+    throw new Error(`the section gateway needs ${variable}; see docs/internals/contributing.md`);
   const results = [...(await underLoad(options, path)), ...(await idleAndFailover(options))];
   const rows = results.map(({ what, ours, theirs, limit }) => {
     const ratio: Ratio = ratioOf(ours, theirs);

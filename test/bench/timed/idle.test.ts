@@ -1,4 +1,4 @@
-// What a node costs that nobody uses: a promise of docs/performance.md, watched with room for a busy machine. CPU time is counted by the
+// What a node costs that nobody uses: a promise of docs/reference/performance.md, watched with room for a busy machine. CPU time is counted by the
 // kernel, so that other processes hardly change it; in the first minute the compiler adds to it.
 
 import { expect } from "bun:test";

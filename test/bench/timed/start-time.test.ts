@@ -1,4 +1,4 @@
-// How soon a node serves: a promise of docs/performance.md, watched with room for a busy machine.
+// How soon a node serves: a promise of docs/reference/performance.md, watched with room for a busy machine.
 
 import { expect } from "bun:test";
 import { freePorts } from "../../support/free-ports.ts";

@@ -47,7 +47,7 @@ long(describe)("with ten times the arguments and the stored data", () => {
 const seed = process.env["SEED"] ?? "1";
 
 describe(`after random writes and deletions (SEED=${seed})`, () => {
-  /** The factor is that of docs/memory.md. The rest is for buffers and compiled code, which its 150 MB include. */
+  /** The factor is that of docs/reference/memory.md. The rest is for buffers and compiled code, which its 150 MB include. */
   const factorMax = 1.5;
   const fixedBytesMax = 3 * 1024 * 1024;
   let report;

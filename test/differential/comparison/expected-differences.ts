@@ -19,7 +19,7 @@ export interface ExpectedDifference {
   /** Full names as in the table. */
   readonly commands: readonly string[];
   readonly reason: string;
-  /** Programs may notice it: the reason stands in docs/differences.md. */
+  /** Programs may notice it: the reason stands in docs/reference/differences.md. */
   readonly isLasting?: true;
   /** Whether the difference is the expected one. Times may differ by `toleranceMs`. */
   accepts(ours: string, theirs: string, args: Args, toleranceMs: bigint): boolean;

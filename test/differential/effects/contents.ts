@@ -57,7 +57,7 @@ function comparable(content: ValueContent, release: Release): unknown {
   return [type, ...comparableStream(texts, release)];
 }
 
-/** Without what effects do not carry; docs/architecture.md lists it. */
+/** Without what effects do not carry; docs/internals/architecture.md lists it. */
 function comparableStream([counters = [], ...rows]: string[][], release: Release): string[][] {
   const groupsAt = rows.findIndex(([word]) => word === "group");
   const entries = groupsAt < 0 ? rows : rows.slice(0, groupsAt);

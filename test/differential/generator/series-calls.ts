@@ -1,5 +1,5 @@
 // Random calls of the time series commands, to which vlot's replies are meant to be RedisTimeSeries'. They avoid the differences in
-// docs/time-series.md: rules are created on empty sources without NaN, and a time-weighted average has no filter. They also avoid two
+// docs/reference/time-series.md: rules are created on empty sources without NaN, and a time-weighted average has no filter. They also avoid two
 // faults of the module: its index is wrong after RENAME or COPY onto a key, and it loses samples when it splits a chunk that has only one.
 
 const exact = ["min", "max", "sum", "count", "first", "last", "range", "countnan", "countall"];

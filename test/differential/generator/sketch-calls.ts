@@ -1,5 +1,5 @@
 // Random calls of the commands on cuckoo filters, count-min sketches, Top-K sketches and t-digests, to which RedisBloom's replies are
-// deterministic and vlot's are meant to be equal (docs/probabilistic.md). A word in lower case stands for one of its choices, `word...`
+// deterministic and vlot's are meant to be equal (docs/reference/probabilistic.md). A word in lower case stands for one of its choices, `word...`
 // for several, and `[...]` is optional.
 
 const many = (count, make) => Array.from({ length: count }, (_, at) => make(at));

@@ -33,7 +33,7 @@ async function stop(pods: readonly Bun.Subprocess[]): Promise<void> {
   expect(await Promise.all(pods.map(({ exited }) => exited))).toEqual(pods.map(() => 0));
 }
 
-/** The release `vlot` of the chart, with the Secrets that docs/kubernetes.md creates. */
+/** The release `vlot` of the chart, with the Secrets that docs/reference/kubernetes.md creates. */
 class Release {
   pods: Containers;
   readonly #place: Place;

@@ -1,4 +1,4 @@
-// "When a shard is lost" in docs/sharding.md, on the built executable.
+// "When a shard is lost" in docs/reference/sharding.md, on the built executable.
 
 import { expect } from "bun:test";
 import { existsSync, renameSync } from "node:fs";

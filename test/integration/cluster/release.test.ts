@@ -1,4 +1,4 @@
-// A release folder, and install.sh with it: the commands of docs/install.md and docs/gateway.md, and what must not be installed.
+// A release folder, and install.sh with it: the commands of docs/reference/deployment.md and docs/reference/gateway.md, and what must not be installed.
 
 import { afterAll, expect } from "bun:test";
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -131,7 +131,12 @@ long(lanScenario)(
 
     const forNodes = { ...common, "vlot_cluster_...": newToken(), "m1,m2,m3": hosts };
     for (const [at, machine] of nodes.entries()) {
-      const result = await runBlock(machine, roots[at], ["docs/install.md", "on m1, m2 and m3"], forNodes);
+      const result = await runBlock(
+        machine,
+        roots[at],
+        ["docs/reference/deployment.md", "on m1, m2 and m3"],
+        forNodes,
+      );
       expect(result).toMatchObject({ status: 0, errors: "" });
     }
     const vlot = (...args) =>
@@ -147,7 +152,7 @@ long(lanScenario)(
 
     const token = (await vlot("token", "--gateway", "127.0.0.1")).output.trim();
     const forGateway = { ...common, "vlot_gateway_...": token, "10.0.0.1,10.0.0.2,10.0.0.3": hosts };
-    const page = ["docs/gateway.md", "on the application's machine"];
+    const page = ["docs/reference/gateway.md", "on the application's machine"];
     expect(await runBlock(application, roots[3], page, forGateway)).toMatchObject({ status: 0, errors: "" });
     await until("a write through the gateway", async () => {
       const { output } = await application.vlot(["cli", "127.0.0.1", "SET", "k", "v"], {

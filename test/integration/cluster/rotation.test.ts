@@ -1,4 +1,4 @@
-// The procedures of docs/security.md, run as written on three nodes that speak only TLS and have two passwords, while clients write.
+// The procedures of docs/reference/security.md, run as written on three nodes that speak only TLS and have two passwords, while clients write.
 
 import { describe, expect } from "bun:test";
 import { copyFileSync, mkdirSync } from "node:fs";
@@ -32,9 +32,9 @@ const machines = `
     command redis-cli -p "\${!port}" "$@"
   }`;
 
-/** The code blocks under a heading of docs/security.md. */
+/** The code blocks under a heading of docs/reference/security.md. */
 function blocksOf(heading: string): string[] {
-  const text = readPages().find(({ path }) => path === "docs/security.md")?.text ?? "";
+  const text = readPages().find(({ path }) => path === "docs/reference/security.md")?.text ?? "";
   const section = text.split(/^##+ /m).find((part) => part.startsWith(heading)) ?? "";
   return [...section.matchAll(/```sh\n([^`]*)```/g)].map(([, code = ""]) => code);
 }

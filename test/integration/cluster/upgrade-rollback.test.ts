@@ -1,4 +1,4 @@
-// "Roll back" in docs/upgrades.md, with two passwords and nothing but TLS.
+// "Roll back" in docs/reference/upgrades.md, with two passwords and nothing but TLS.
 
 import { expect } from "bun:test";
 import { featureLevel } from "../../../src/base/version.ts";

@@ -1,4 +1,4 @@
-// The rolling upgrade of docs/upgrades.md, with two passwords and nothing but TLS.
+// The rolling upgrade of docs/reference/upgrades.md, with two passwords and nothing but TLS.
 
 import { expect } from "bun:test";
 import { featureLevel } from "../../../src/base/version.ts";

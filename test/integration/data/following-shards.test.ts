@@ -121,7 +121,7 @@ else {
       ]);
       const redis = await place.connect(port);
       await writeSamples(port);
-      // The permissions that docs/import.md names.
+      // The permissions that docs/reference/import.md names.
       const rights =
         "~* +@read +ping +info +select +psync +sync +replconf +cluster|slots +cluster|nodes +function|list +client|pause +client|unpause +pubsub|numsub";
       await redis.ask("ACL", "SETUSER", "mover", "on", ">old", ...rights.split(" "));

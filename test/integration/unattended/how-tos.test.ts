@@ -1,4 +1,4 @@
-// The commands of docs/two-machines.md and the cloud-init file of docs/virtual-machines.md, as they stand on those pages. Only host names,
+// The commands of docs/reference/witnesses.md and the cloud-init file of docs/reference/virtual-machines.md, as they stand on those pages. Only host names,
 // ports, directories and timeouts differ. The nodes are started with the options that install.sh would write; ../cluster/release.test.ts runs it.
 
 import { expect } from "bun:test";
@@ -60,7 +60,7 @@ async function expectListed(place, { env, commands }, nodes) {
 }
 
 async function twoMachines(place) {
-  const page = "docs/two-machines.md";
+  const page = "docs/reference/witnesses.md";
   const ports = Object.fromEntries(["m1", "m2", "m3", "w1"].map((name) => [name, freePorts(1)[0]]));
   const hosts = Object.fromEntries(Object.entries(ports).map(([name, port]) => [name, `127.0.0.1:${port}`]));
   const start = (name, where) => startInstalled(place, name, ports[name], commandsOf(page, where, hosts));
@@ -95,7 +95,7 @@ long(scenario)("the witness is replaced by a data node as its page says", async 
 });
 
 function identicalMachines(place) {
-  const page = "docs/virtual-machines.md";
+  const page = "docs/reference/virtual-machines.md";
   const userData = Bun.YAML.parse(blockOf(page, "#cloud-config").join("\n"));
   const balancer = new LoadBalancer(place);
   async function start(name) {

@@ -1,4 +1,4 @@
-// Change feeds on three shards, as docs/change-feeds.md describes them. The cases share one cluster, and the last one stops a shard.
+// Change feeds on three shards, as docs/reference/change-feeds.md describes them. The cases share one cluster, and the last one stops a shard.
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";

@@ -99,7 +99,7 @@ test("a replica that neither reads the RDB file nor sends anything is disconnect
 });
 
 test("the documented user may send what RedisShake sends", () => {
-  const { text } = readPages().find(({ path }) => path === "docs/redis-replicas.md")!;
+  const { text } = readPages().find(({ path }) => path === "docs/reference/redis-replicas.md")!;
   const link = new Link();
   expect(link.admin.ask(/ACL SETUSER copier .*/.exec(text)![0])).toEqual(["OK"]);
   link.send("AUTH copier secret", "PING", "INFO replication", "REPLCONF listening-port 0", "PSYNC ? -1");

@@ -1,7 +1,7 @@
 // Publishers and subscribers on gateways: channels, patterns, shard channels and keyspace notifications. Each subscriber must get each
 // acknowledged message once, and those of one publisher on one topic in the order in which they were sent.
 //
-// Messages of different shards have no order (docs/differences.md). So the topics of slots that migrate are checked for loss and
+// Messages of different shards have no order (docs/reference/differences.md). So the topics of slots that migrate are checked for loss and
 // duplicates only, and each shard also has topics in a slot that stays.
 
 import type { Random } from "../../../src/base/random.ts";

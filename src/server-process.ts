@@ -63,7 +63,7 @@ export interface ServeOptions {
 
 const standardError = 2;
 
-/** Exit statuses; docs/reference/membership.md lists them. */
+/** Exit statuses; docs/reference/cli.md#exit-statuses lists them. */
 const okExitStatus = 0;
 /** As the runtime ends a process after an error that nobody caught. */
 const brokenExitStatus = 1;

@@ -81,7 +81,7 @@ const forClients = "client";
 /** The names by which a client on a node's own machine reaches it. */
 const ownMachine = ["localhost", "127.0.0.1", "::1"];
 
-/** Runs `vlot certs`, and returns an exit status of the table in docs/reference/membership.md. */
+/** Runs `vlot certs`, and returns an exit status of the table in docs/reference/cli.md#exit-statuses. */
 export function certs(args: readonly string[]): Promise<number> {
   const { words, flags } = subcommandFlags("certs", args, ["dir", "days", "help"], hostsMax);
   if (flags.has("help")) return printUsage(usage);

@@ -1,4 +1,4 @@
-// What can go wrong in a subcommand that works with data: one line for people, and the exit status that docs/reference/membership.md lists.
+// What can go wrong in a subcommand that works with data: one line for people, and the exit status that docs/reference/cli.md#exit-statuses lists.
 
 import { ArchiveError, type ArchiveErrorCode } from "../archive/archive-error.ts";
 import { messageOf } from "../base/message-of.ts";

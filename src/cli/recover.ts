@@ -49,7 +49,7 @@ Never restart other nodes of the old cluster with their old files: join them to 
   --yes       do not ask for confirmation
   --addr      the node's new address, if it has changed`;
 
-/** Recovers; the exit status is one of the table in docs/reference/membership.md. */
+/** Recovers; the exit status is one of the table in docs/reference/cli.md#exit-statuses. */
 export async function recover(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags, config } = foundingArguments("recover", args, env, [
     "force-new-cluster",

@@ -38,7 +38,7 @@ ${connectionUsage}`;
 
 const nameForm = /^[\w.@-]{1,64}$/;
 
-/** Returns an exit status of the table in docs/reference/membership.md. */
+/** Returns an exit status of the table in docs/reference/cli.md#exit-statuses. */
 export function token(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags } = subcommandFlags(
     "token",

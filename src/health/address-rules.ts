@@ -54,6 +54,7 @@ function unreachedMember({ member, listers }: Unreached, answers: readonly NodeA
   const kind = isLoopback ? "loopback address" : "address";
   return [
     {
+      // Manual: `cannot reach it` A member [announces an address](membership.md#the-address-of-a-node) that other members do not reach.
       severity: leads && isCalling ? "down" : "risk",
       text: `${subject} announces the ${kind} ${formatAddress(member.address)}, at which ${names} cannot reach it. ${effectOf(member, leads, leader)}`,
       advice: isCalling ? remedy : `Check that it runs. ${remedy}`,
@@ -82,6 +83,7 @@ function uncalledNode({ address, info }: NodeAnswer): readonly Finding[] {
   const announced = info.get("raft_announced_address");
   return [
     {
+      // Manual: `no leader has reached it` A new member [announces an address](membership.md#the-address-of-a-node) that the leader does not reach.
       severity: "down",
       text: `${formatAddress(address)} has been added to a cluster, but no leader has reached it at the address that it announces${announced === "" ? "" : `, ${announced}`}. Its clients fail.`,
       advice: `Check that the cluster has a leader, and that this node's --join names a member. ${remedy}`,
@@ -95,12 +97,14 @@ export function missingNodes(answers: readonly NodeAnswer[]): readonly Finding[]
   const refusals = answers.flatMap(({ info }): readonly Finding[] => {
     const [, cause, advice] = /^\w+ (.*\))\. (.*)$/.exec(info.get("raft_refused_join")) ?? [];
     if (cause === undefined || advice === undefined) return [];
+    // Manual: `A node cannot join` The new node and a member do not reach each other.
     return [{ severity: "risk", text: `A node cannot join: ${cause}.`, advice: `${advice}.`, command: "" }];
   });
   const info = answers.find((answer) => answer.info.get("raft_expected_voters") !== "")?.info;
   if (info === undefined) return refusals;
   return [
     {
+      // Manual: `The bootstrap is not complete` Too few of the nodes of [`bootstrap-expect`](membership.md#start-a-cluster) vote.
       severity: "down",
       text: `The bootstrap is not complete: ${info.get("raft_num_voting_nodes")} of the ${info.get("raft_expected_voters")} nodes of bootstrap-expect vote, too few to keep a write on a majority. Reads and writes fail.`,
       advice:

@@ -43,11 +43,13 @@ function explained(problem: string, subject: Subject): readonly Finding[] {
   if (problem === "address-taken") return [addressTaken(subject)];
   if (problem === "wrong-clock" && clockErrorMs(node, nodes) !== 0) return [];
   const text = `${node.address} ${problemText(problem)}.`;
+  // Manual: `Synchronize the clock with NTP` The node reports the [problem](monitoring.md#problems) `wrong-clock`.
   if (problem === "wrong-clock") return [{ severity: "risk", text, ...clockRemedy }];
   const advice =
     problem === "replacing"
       ? "Its files are corrupt or outdated. It is replaced automatically once a majority of the other voters runs; its log says what it is waiting for."
       : "See the node's log.";
+  // Manual: `Its files are corrupt or outdated` The node waits to be [replaced](repair.md#corrupt-files).
   return [{ severity: "risk", text, advice, command: "" }];
 }
 
@@ -56,6 +58,7 @@ function diverged({ node, info }: Subject): Finding {
   const path = info.get("raft_lost_writes_dir");
   const isCompacted = lost.get("compacted") === "yes";
   return {
+    // Manual: `logged commands that the cluster has lost` A disk was [restored from an older copy](repair.md#a-restored-disk).
     severity: "risk",
     text: `${node.address} has stopped, because it has ${isCompacted ? "more than " : ""}${lost.get("commands")} logged commands that the cluster has lost when a disk was restored from an older copy. Clients may have seen them succeed.`,
     advice:
@@ -68,6 +71,7 @@ function diverged({ node, info }: Subject): Finding {
 
 function addressTaken({ node, info }: Subject): Finding {
   return {
+    // Manual: `which another member announces too` Two nodes have the same `addr`.
     severity: "risk",
     text: `${node.address} announces the address ${info.get("raft_taken_address")}, which another member announces too.`,
     advice:
@@ -83,6 +87,7 @@ function stalled({ node, nodes, info }: Subject): readonly Finding[] {
   const cause = info.get("raft_leader_id") === "-1" ? ", and follows no leader" : "";
   return [
     {
+      // Manual: `has applied no new entries` The node reports the [problem](monitoring.md#problems) `stalled`. It is `DOWN` on the leader.
       severity: leads ? "down" : "risk",
       text: `${node.address} has applied no new entries for ${durationText(Number(info.get("raft_stalled_ms")) / 1000)}${cause}.${leads ? " It is the leader, so writes fail." : ""}`,
       advice: "See the node's log, and check its disk and its connections to the other nodes.",
@@ -100,6 +105,7 @@ function foreignCall({ node, info }: Subject): readonly Finding[] {
   if (!info.get("raft_problems").split(",").includes("two-clusters"))
     return [
       {
+        // Manual: `belongs to another cluster than` A member of another cluster calls this address. It is a risk if both have the same `cluster-name`.
         severity: call.get("same_name") === "yes" ? "risk" : "hint",
         text,
         advice: `If the address has been given to this cluster on purpose, ${removal}.`,
@@ -108,6 +114,7 @@ function foreignCall({ node, info }: Subject): readonly Finding[] {
     ];
   return [
     {
+      // Manual: `There are two clusters, and each accepts writes` See [two clusters](repair.md#two-clusters).
       severity: "down",
       text: `There are two clusters, and each accepts writes: ${text} ${node.address} has probably lost its disk and was started with init.`,
       advice: `To keep both, ${removal}. Otherwise save the keys of ${node.address} with vlot backup if you need them, and let it take that node's place:`,
@@ -122,6 +129,9 @@ function mismatches({ node, nodes, info }: Subject): readonly Finding[] {
     const parts = partsOf(/^raft_node\d+$/.test(name) ? value : "");
     const address = formatAddress({ host: parts.get("addr") ?? "", port: Number(parts.get("port")) });
     const both = [address, node.address].toSorted().join(" and ");
+    // Manual: `A node of another cluster answers at` A member's address leads to [a second cluster](repair.md#two-clusters).
+    // Manual: `have different values of cluster-name` Restart the nodes with the same [name](virtual-machines.md#clones).
+    // Manual: `have committed different entries` A disk was [restored or cloned](repair.md#a-restored-disk).
     const finding = { severity: "risk", command: "" } as const;
     switch (parts.get("mismatch")) {
       case "other-cluster":
@@ -163,6 +173,7 @@ function missingEntries({ info, nodes }: Subject): readonly Finding[] {
   if (!(index > 0) || nodes.some((each) => (each.index ?? 0) >= index)) return [];
   return [
     {
+      // Manual: `were committed, but no node that answers has them` Start the nodes that are down, or [recover](repair.md#lose-a-majority-for-good).
       severity: "down",
       text: `Entries up to ${index} were committed, but no node that answers has them, so none is elected. A disk may have been restored from an older copy.`,
       advice: "Start the nodes that are down. If they are lost for good, see vlot recover --help.",
@@ -182,6 +193,7 @@ function timeAhead(answers: readonly NodeAnswer[]): readonly Finding[] {
   const catchesUp = aheadMsOf(worst) <= wrongTimeMs;
   return [
     {
+      // Manual: `The cluster's time is … ahead of the clocks` Correct the clocks, or [set the time back](virtual-machines.md#set-the-time-back).
       severity: "risk",
       text: `The cluster's time is ${durationText(aheadMsOf(worst) / 1000)} ahead of the clocks. Until they have caught up, keys with an absolute expiry time expire early, other TTLs last twice as long, and stream ids are in the future.`,
       advice: `If the clocks are wrong, correct them. If they are right, ${catchesUp ? "they catch up within minutes." : "set the cluster's time back:"}`,
@@ -201,6 +213,7 @@ function clocksApart(nodes: readonly NodeView[]): readonly Finding[] {
     if (errorMs === 0) return [];
     const difference = `${durationText(Math.abs(errorMs) / 1000)} ${errorMs > 0 ? "ahead of" : "behind"}`;
     const text = `The clock of ${node.address} is ${difference} the other nodes. This affects certificate validation, and key expiry unless a majority of the clocks is right.`;
+    // Manual: `This affects certificate validation` The node's [clock](virtual-machines.md#clocks) differs from those of the other nodes.
     return [{ severity: "risk", text, ...clockRemedy }];
   });
 }

@@ -35,6 +35,7 @@ function leaderProblem(
   if (state === "failing")
     return [
       {
+        // Manual: `Archiving fails on the leader` The leader cannot write or read [the store](archive.md#when-the-store-is-down).
         severity: "risk",
         text: `Archiving fails on the leader ${address}${also}, and the archive is ${lagText(archive)}: ${lastError}`,
         advice: `Check the store, and this node's credentials and access to it. Writes are not affected, and the node retries by itself. ${backlog}`,
@@ -44,6 +45,7 @@ function leaderProblem(
   if (lagMs <= 2 * intervalMs + lagAllowanceMs) return [];
   return [
     {
+      // Manual: `These writes cannot be restored yet` The archive is more than two `archive-interval`s plus 10 seconds behind.
       severity: "risk",
       text: `The archive of the leader ${address} is ${lagText(archive)}, although archive-interval is ${intervalMs} ms. These writes cannot be restored yet.`,
       advice: `This is normal while the first snapshot, or the one after a gap, is uploaded. Otherwise check the speed of the store and of the network to it. ${backlog}`,
@@ -56,6 +58,7 @@ function followerProblem(address: string, { state, lastError }: ArchiveView): re
   if (state !== "failing") return [];
   return [
     {
+      // Manual: `cannot read the archive` A follower cannot read the store, lacks the key, or sees no uploads.
       severity: "risk",
       text: `${address} cannot read the archive, so archiving would fail if it became leader: ${lastError}`,
       advice: "Check the store, and this node's credentials and access to it. The node retries by itself.",
@@ -69,6 +72,7 @@ function gapsRecorded({ address, archiveUrl }: NodeView, { gaps }: ArchiveView):
   if (gaps === 0) return [];
   return [
     {
+      // Manual: `in the archive since it started` The archive has a [gap](archive.md#when-the-store-is-down). The hint stays until that node restarts.
       severity: "hint",
       text: `${address} has recorded ${gaps === 1 ? "a gap" : `${gaps} gaps`} in the archive since it started: log entries were compacted before they were uploaded. Times within a gap cannot be restored.`,
       advice:
@@ -89,6 +93,7 @@ export function differentArchives(nodes: readonly NodeView[]): readonly Finding[
   const lacking = answering.filter(({ archive }) => archive === null);
   if (lacking.length > 0)
     findings.push({
+      // Manual: `archive-url is set on some nodes` Give it to all nodes.
       severity: "risk",
       text: `archive-url is set on some nodes, but not on ${addressesOf(lacking)}. A shard is not archived while such a node is its leader.`,
       advice: `${advice} A node whose version lacks the option must be upgraded first.`,
@@ -99,6 +104,7 @@ export function differentArchives(nodes: readonly NodeView[]): readonly Finding[
   if (byUrl.size > 1) {
     const places = [...byUrl].map(([url, group]) => `${url} on ${addressesOf(group)}`);
     findings.push({
+      // Manual: `The nodes have different values of archive-url` Give all nodes the same value.
       severity: "risk",
       text: `The nodes have different values of archive-url: ${places.join("; ")}. Each leader uploads to its own, so no archive may be complete.`,
       advice,

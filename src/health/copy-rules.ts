@@ -76,6 +76,7 @@ function onlyCopy(leader: Member, nodes: readonly Member[]): readonly Finding[] 
   if (outdated.length === 0)
     return [
       {
+        // Manual: `No other voter has data` The other voters are [witnesses](witnesses.md).
         severity: "risk",
         text: `${fact} No other voter has data: if that node fails, reads and writes stop, and if its disk is lost, the data are lost.`,
         advice: `Add a data node by starting it with --join ${leader.address}. If voter-count is set, it must allow another voter.`,
@@ -95,6 +96,7 @@ function onlyCopy(leader: Member, nodes: readonly Member[]): readonly Finding[] 
       : "";
   return [
     {
+      // Manual: `Only one copy of the data is current` The other data nodes are down or behind. The text says if the witness has dropped writes that they lack.
       severity: "risk",
       text: `${fact} ${outlook}`,
       advice: `Start or reconnect ${addressesOf(outdated)}, or wait until ${outdated.length === 1 ? "it has" : "one of them has"} caught up. Do not stop ${leader.address} before that.${kept}`,
@@ -107,6 +109,7 @@ function slowWitnesses({ slowWitnessIds }: Member, nodes: readonly Member[]): re
   return nodes
     .filter(({ id }) => id !== null && slowWitnessIds.includes(id))
     .map(({ address }) => ({
+      // Manual: `has not kept up with the writes of the last minute` The [witness](witnesses.md#while-a-data-node-is-away) is too slow, so a failover would be slow.
       severity: "risk",
       text: `The witness ${address} has not kept up with the writes of the last minute. While a data node is down, every write waits for the witness, so a failover would be slow.`,
       advice:
@@ -125,6 +128,7 @@ function dataNodeAwaited(awaited: readonly AwaitedNode[], nodes: readonly Member
   );
   if (running.length > 0)
     return {
+      // Manual: `runs, but has no link to a majority` The only node with the current data is cut off.
       severity: "down",
       text: `${text} ${running.map(({ address }) => address).join(", ")} runs, but has no link to a majority.`,
       advice: "Restore the network between that node and the others. Do not remove or replace the node.",
@@ -132,6 +136,7 @@ function dataNodeAwaited(awaited: readonly AwaitedNode[], nodes: readonly Member
     };
   if (empty.length === 0)
     return {
+      // Manual: `the cluster waits for` The witness has dropped entries, so the named node [must return](witnesses.md#while-a-data-node-is-away).
       severity: "down",
       text,
       advice: `Start ${awaited.length === 1 ? "that node" : "one of those nodes"} with its data directory, or restore network connectivity; the cluster then continues without losing data. Do not remove or replace the node. If its disk is gone for good, see vlot recover --help: a recovery from another data node loses the writes that it lacks.`,
@@ -143,6 +148,7 @@ function dataNodeAwaited(awaited: readonly AwaitedNode[], nodes: readonly Member
     ? "Otherwise the newest writes are on no data node: restore the archive or a backup (see vlot restore --help), or recover from another data node and lose the writes that it lacks (see vlot recover --help)."
     : restoreAdvice;
   return {
+    // Manual: `No reachable data node has the current data` The node that must return runs with an empty directory.
     severity: "down",
     text: `${text} ${emptyNodesText(empty)}`,
     advice: `${start}${oldDirectoryAdvice} ${lastResort}`,
@@ -158,6 +164,7 @@ function namesOf(awaited: readonly AwaitedNode[]): string {
 
 function handoverPending({ address }: Member): Finding {
   return {
+    // Manual: `leads until a data node has received them` The witness passes its entries on, which takes a few seconds.
     severity: "down",
     text: `Reads and writes wait: the witness ${address} has the newest log entries, and leads until a data node has received them.`,
     advice:

@@ -35,6 +35,7 @@ export function withoutCluster(node: NewNode | undefined): Finding {
   if (node?.formerPeers != null) return formerMember(node, node.formerPeers[0]);
   if (node !== undefined && node.joinStatus !== "")
     return {
+      // Manual: `It waits to join one` The node does not reach the nodes of `join`, or they refuse it.
       severity: "down",
       text: `${text} It waits to join one: ${node.joinStatus}`,
       advice:
@@ -43,6 +44,7 @@ export function withoutCluster(node: NewNode | undefined): Finding {
     };
   if (node?.isWitness === true)
     return {
+      // Manual: `A witness cannot bootstrap a cluster` Start it with `join`.
       severity: "down",
       text,
       advice:
@@ -50,6 +52,7 @@ export function withoutCluster(node: NewNode | undefined): Finding {
       command: "",
     };
   return {
+    // Manual: `This node belongs to no cluster yet` See [start a cluster](membership.md#start-a-cluster).
     severity: "down",
     text,
     advice:
@@ -60,6 +63,7 @@ export function withoutCluster(node: NewNode | undefined): Finding {
 
 function formerMember(node: NewNode, peer: string | undefined): Finding {
   return {
+    // Manual: `has left its cluster, and serves no clients` See [start a removed node again](membership.md#start-a-removed-node-again).
     severity: "down",
     text: `${node.address} has left its cluster, and serves no clients: ${node.joinStatus}`,
     advice:

@@ -101,6 +101,7 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
     nodes.some(({ isWitness }) => isWitness) && nodes.every(({ isAway, isWitness }) => isAway || isWitness);
   return [
     {
+      // Manual: `There is no majority` Start the missing nodes. If they are lost for good, see [recovery](repair.md#lose-a-majority-for-good).
       severity: "down",
       text,
       advice: `Start ${addressesOf(away)}, or restore network connectivity. No data is lost. ${isWitnessLeft ? restoreAdvice : recoverAdvice}${busyHint(away)}`,
@@ -128,6 +129,7 @@ function majorityEmptied(text: string, away: readonly NodeView[], nodes: readonl
     withFiles.some(({ isAway }) => !isAway) ? recoverAdvice : restoreAdvice,
   ];
   return {
+    // Manual: `No data node has its files` There is no majority, and empty nodes run at the addresses of voters. Start them on their old directories, or [restore](archive.md#restore-a-cluster).
     severity: "down",
     text: facts.join(" "),
     advice: steps.join(" ") + busyHint(stopped),
@@ -150,6 +152,7 @@ function electionPending(members: readonly NodeView[]): Finding {
   );
   if (slowDisks.length === 0)
     return {
+      // Manual: `There is no leader, although a majority of the nodes answers` An election is under way, or the nodes cannot reach each other.
       severity: "down",
       text,
       advice:
@@ -157,6 +160,7 @@ function electionPending(members: readonly NodeView[]): Finding {
       command: "",
     };
   return {
+    // Manual: `Slow disks delay the election` See [slow disks](guarantees.md#slow-disks).
     severity: "down",
     text: `${text} Slow disks delay the election: a sync takes ${slowDisks.join(", ")}.`,
     advice:
@@ -173,6 +177,7 @@ function nodesRefusing(nodes: readonly NodeView[]): readonly Finding[] {
     if (!problem.includes("max number of clients"))
       return [
         {
+          // Manual: `is running, but does not report its state` The node refuses the login that other nodes accept.
           severity: "hint",
           text: `${address} is running, but does not report its state: ${problem}`,
           advice: "Use the same users and passwords on all nodes, so that one login can query them all.",
@@ -188,6 +193,7 @@ function mixedVersions(nodes: readonly NodeView[]): readonly Finding[] {
   if (versions.size < 2) return [];
   return [
     {
+      // Manual: `The nodes run different versions` An [upgrade](upgrades.md) is not finished.
       severity: "hint",
       text: `The nodes run different versions: ${[...versions].sort().join(", ")}.`,
       advice:
@@ -209,6 +215,7 @@ function followersBehind(nodes: readonly NodeView[]): readonly Finding[] {
     .map(({ address, lag, syncMs }) => {
       const disk = syncMs === null ? "" : ` Its disk sync takes ${syncMs.toFixed(1)} ms.`;
       return {
+        // Manual: `is too slow: it is … log entries behind` A voter lacks more than 20,000 entries. Writes wait if the majority needs it.
         severity: isNeeded ? "down" : "risk",
         text: isNeeded
           ? `Writes wait for ${address}, which is too slow: it is ${lag} log entries behind, and there is no majority without it.${disk}`
@@ -234,6 +241,7 @@ function majorityFull(nodes: readonly NodeView[]): readonly Finding[] {
   const places = full.map(({ address }) => address).join(" and ");
   return [
     {
+      // Manual: `fewer than a majority of the nodes have free space` The followers have [full disks](memory.md#a-full-disk).
       severity: "down",
       text: `Writes fail: fewer than a majority of the nodes have free space, because ${places} ${full.length === 1 ? "has" : "have"} a full disk.`,
       advice: "Free disk space on those nodes; writes resume automatically.",
@@ -257,6 +265,7 @@ function writesWaiting(nodes: readonly NodeView[]): readonly Finding[] {
   const whom = culprit === leader ? "the leader itself" : culprit.address;
   return [
     {
+      // Manual: `which is too slow: one write took` The leader has recorded a [slow write](monitoring.md#slow-writes).
       severity: "risk",
       text: `Writes wait for ${whom}, which is too slow: one write took ${totalMs} ms (disk ${diskMs}, network ${networkMs}, CPU ${processorMs}).`,
       ...remedyFor(wait, culprit),
@@ -297,6 +306,7 @@ function unresolvedTransactions(nodes: readonly NodeView[]): readonly Finding[] 
     const others = count > 1 ? `, and ${count - 1} more hold locks` : "";
     return [
       {
+        // Manual: `Cross-shard transaction … has been unresolved` It has held its [locks](cross-shard.md#locks-and-hot-keys) for 5 seconds.
         severity: "down",
         text: `Cross-shard transaction ${id} has been unresolved on ${address} for ${durationText(ageSeconds)}${others}. Commands and scripts on the locked keys fail with TRYAGAIN.`,
         advice: `Only shard ${home} can decide it. Give that shard a leader that ${address} can reach, and the locks are released. If it is lost for good, replace it (vlot restore --rejoin).`,
@@ -327,6 +337,7 @@ function accessProblem(nodes: readonly NodeView[]): Finding | null {
       first,
       "Check the address, ask another node, or start this one; if its service has failed, systemctl status vlot says why. A node that times out may be busy with a long script. A gateway times out while it has no link to a leader: its log says why.",
     ),
+    // Manual: `could not be queried` The only known node does not answer.
     severity: "down",
   };
 }
@@ -344,6 +355,7 @@ export function tlsAdvice(problem: string): string | null {
 
 function unknown({ address, problem }: NodeView, advice: string): Finding {
   return {
+    // Manual: `The state of the cluster is unknown` The login or the TLS settings are wrong: see the [connection flags](cli.md#connection-flags).
     severity: "risk",
     text: `The state of the cluster is unknown, because ${address} could not be queried: ${problem}`,
     advice,

@@ -125,6 +125,8 @@ export function gatewayFindings(
         some.length === 1 ? `The gateway ${namesOf(some)} has` : `The gateways ${namesOf(some)} have`;
       return [
         {
+          // Manual: `no link to the leader` A [gateway](gateway.md) cannot connect to a leader.
+          // Manual: `no direct link to the leader` A follower relays a gateway's commands.
           severity: "risk",
           text: `${subject} ${what}`,
           advice: `Read the gateway's log, and check from its machine that the network and the firewall let it connect to ${address}.`,
@@ -153,6 +155,7 @@ export function gatewayUserFindings(
     some.length === 1 ? `The gateway ${namesOf(some)} logs` : `The gateways ${namesOf(some)} log`;
   return [
     {
+      // Manual: `in as the user default` A gateway should have [a user of its own](gateway.md#security).
       severity: "hint",
       text: `${subject} in as the user default, although a gateway needs no access to data.`,
       advice: "Create a user for gateways, and set gateway-user and gateway-password-file on each gateway.",

@@ -23,6 +23,7 @@ export function haltedNodes(nodes: readonly NodeView[]): readonly Finding[] {
   const halted = nodes.filter(({ halt }) => halt !== null);
   if (toSkip === null)
     return halted.map(({ address, halt }) => ({
+      // Manual: `has halted: it` The node has [halted](halted-nodes.md), and another member has applied the command.
       severity: "risk",
       text: `${address} has halted: it ${causeOf(halt!)}.`,
       advice:
@@ -37,6 +38,7 @@ export function haltedNodes(nodes: readonly NodeView[]): readonly Finding[] {
   if (toSkip.corruptKey !== undefined)
     return [
       {
+        // Manual: `If none has the value, the leader declares the key lost` A logged write needs [a corrupt value](repair.md#lost-keys).
         severity: "down",
         text: `Reads and writes fail: ${there.join(", ")} ${causeOf(toSkip)}, and no node that answers has applied it.`,
         advice:
@@ -47,6 +49,7 @@ export function haltedNodes(nodes: readonly NodeView[]): readonly Finding[] {
   const isValue = toSkip.position === 0;
   return [
     {
+      // Manual: `and no node that answers has` All nodes have halted: [skip the command](halted-nodes.md#skip-the-command).
       severity: "down",
       text: `Reads and writes fail: ${there.join(", ")} ${causeOf(toSkip)}, and no node that answers has ${isValue ? "the data" : "applied it"}.`,
       advice: isValue

@@ -32,6 +32,7 @@ export function keptFolders(answers: readonly NodeAnswer[]): readonly Finding[] 
       const known = isKeptReason(reason) ? reason : "unknown";
       return [
         {
+          // Manual: `of an earlier node's files` See [folders of earlier nodes](membership.md#folders-of-earlier-nodes). It is a risk if the node lacks disk space.
           severity: lacksSpace ? "risk" : "hint",
           text: `${formatAddress(address)} ${lacksSpace ? "lacks disk space, and " : ""}keeps ${bytesText(Number(bytes))} of an earlier node's files in ${path}: ${keptReasons[known]}.`,
           advice: advices[known],

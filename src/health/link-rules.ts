@@ -37,6 +37,7 @@ function cutLink(one: NodeView, other: NodeView, nodes: readonly NodeView[]): Fi
       ? `${follower.address} gets no writes from the leader${follower.isWitness ? "" : ", and cannot serve its own clients"}.`
       : "Neither can follow or vote for the other, so one more failure may stop the cluster.";
   return {
+    // Manual: `both run, but have no link to each other` Check the network in both directions.
     severity: "risk",
     text: `${one.address} and ${other.address} both run, but have no link to each other. ${effect}`,
     advice:
@@ -50,6 +51,7 @@ export function unreachedFromHere(nodes: readonly NodeView[]): readonly Finding[
   return nodes
     .filter((node) => isReachedByOthers(node, nodes) && nodes.some(({ leaderId }) => leaderId === node.id))
     .map(({ address, problem }) => ({
+      // Manual: `does not answer from this machine` Other members reach the leader.
       severity: "risk",
       text: `The leader ${address} does not answer from this machine (${problem}), but other members have links to it.`,
       advice: "Check the network between this machine and that node, or run vlot doctor on another machine.",

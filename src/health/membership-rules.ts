@@ -21,6 +21,7 @@ export function nodesAway(
   return nodes
     .filter(({ isAway, isNonVoting }) => isAway && !isNonVoting)
     .map((node) => ({
+      // Manual: `does not answer (` A voter is down. Start it, or [replace it](membership.md#add-or-replace-a-node).
       severity: "risk",
       text: `${node.isWitness ? "The witness " : ""}${node.address} does not answer (${node.problem}). ${outlook}`,
       advice:
@@ -54,6 +55,7 @@ export function nonVotingReplicas(
   return nodes
     .filter((node) => node.isNonVoting && (node.isAway || isBehind(node)))
     .map(({ address, isAway, isSpare, lag, problem }) => ({
+      // Manual: `Writes do not depend on it` A spare or a [non-voting replica](sites.md#non-voting-replicas) is down or behind.
       severity: "risk",
       text: `The ${isSpare ? "spare" : "non-voting replica"} ${address} ${isAway ? `does not answer (${problem})` : `is ${lag} log entries behind`}. Writes do not depend on it, but ${isSpare ? "it cannot replace a voter now" : "a recovery from it would lose what it has not received"}.`,
       advice: isAway
@@ -72,6 +74,7 @@ export function leaderNotPreferred(nodes: readonly NodeView[]): readonly Finding
   if (leader === undefined || preferred === undefined) return [];
   return [
     {
+      // Manual: `has leader-priority` The [preferred leader](sites.md#the-preferred-leader) does not lead.
       severity: "hint",
       text: `The leader ${leader.address} has leader-priority ${leader.priority}, and ${preferred.address} has ${preferred.priority}.`,
       advice:
@@ -91,6 +94,7 @@ export function evenVoters(all: readonly NodeView[]): readonly Finding[] {
   const add = isLimited ? `Set voter-count to ${count + 1}. Unless there is a spare, add` : "Add";
   return [
     {
+      // Manual: `There are two voters` An even number of voters tolerates no more failures than one voter fewer. It is a hint from four on.
       severity: count === 2 ? "risk" : "hint",
       text:
         count === 2
@@ -109,6 +113,7 @@ export function levelHeld(nodes: readonly NodeView[]): readonly Finding[] {
   if (first === undefined) return [];
   return [
     {
+      // Manual: `The feature level is held` `max-feature-level` [keeps newer features off](upgrades.md#feature-levels).
       severity: "hint",
       text: `The feature level is held at ${first.heldLevel} by max-feature-level on ${addressesOf(holding)}: newer features are off.`,
       advice:
@@ -134,6 +139,7 @@ export function selfRedirects(answers: readonly NodeAnswer[]): readonly Finding[
     if (leader !== formatAddress(address) && leader !== announced) return [];
     return [
       {
+        // Manual: `which is its own address` A follower and the leader announce the same address to clients.
         severity: "down",
         text: `${formatAddress(address)} redirects clients to ${leader}, which is its own address, so clients never reach the leader.`,
         advice:

@@ -61,12 +61,14 @@ function plainClientsRedirected({ node, number }: Subject): Finding | null {
   if (count < plainRedirectsMin) return null;
   if (node.isWitness)
     return {
+      // Manual: `The witness … has redirected` A [witness](witnesses.md) has got 20 commands from plain clients within two minutes.
       severity: "hint",
       text: `The witness ${node.address} has redirected ${count} commands to the leader in the last two minutes. A witness serves no clients.`,
       advice: "Remove its address from the clients and load balancers.",
       command: "",
     };
   return {
+    // Manual: `has redirected … commands to the leader` A follower has sent 20 `MOVED` replies to plain clients within two minutes: see [which node answers](clients.md#which-node-answers).
     severity: "hint",
     text: `${node.address} has redirected ${count} commands to the leader in the last two minutes. A plain client does not follow MOVED, and stays stuck on a follower.`,
     advice:
@@ -80,6 +82,7 @@ function diskFull(subject: Subject): Finding | null {
   if (!node.isDiskFull) return null;
   const leads = node.role === "leader";
   return {
+    // Manual: `is full, so the node cannot append to its log` See [a full disk](memory.md#a-full-disk). It is `DOWN` on the leader.
     severity: leads ? "down" : "risk",
     text: `The disk of ${node.address} is full, so the node cannot append to its log. ${leads ? "It is the leader, so writes fail." : "Writes continue while a majority has free space."}`,
     advice: `Free ${spaceToFree(subject)} on that node${leads || node.isWitness ? "" : ", or delete keys"}; it resumes automatically.`,
@@ -95,6 +98,7 @@ function growthRefused(subject: Subject): Finding | null {
     : "Commands that add data are refused once that is so on a majority of the nodes.";
   if (text("raft_disk_nearly_full") === "yes" && node.isWitness)
     return {
+      // Manual: `The disk of the witness … is nearly full` Free space, or lower `witness-log-size`.
       severity: "risk",
       text: `The disk of the witness ${node.address} is nearly full. ${consequence}`,
       advice: `Free ${spaceToFree(subject)} on that node, or lower witness-log-size.`,
@@ -102,6 +106,7 @@ function growthRefused(subject: Subject): Finding | null {
     };
   if (text("raft_disk_nearly_full") === "yes")
     return {
+      // Manual: `is nearly full: the rest is needed` The node has [no space for more data](memory.md#a-full-disk). It is `DOWN` while the leader refuses them.
       severity: refuses ? "down" : "risk",
       text: `The disk of ${node.address} is nearly full: the rest is needed for its log and its next snapshot. ${consequence}`,
       advice: `Delete keys, or free ${spaceToFree(subject)} on that node; writes resume automatically. A disk needs a little more than twice the size of a snapshot. The console lists the largest keys.`,
@@ -109,6 +114,7 @@ function growthRefused(subject: Subject): Finding | null {
     };
   if (!refuses) return null;
   return {
+    // Manual: `has no majority of reachable nodes with disk space` The followers have [no space for more data](memory.md#a-full-disk).
     severity: "down",
     text: `The leader ${node.address} has no majority of reachable nodes with disk space for more data. ${consequence}`,
     advice:
@@ -130,6 +136,7 @@ function diskNearlyFull({ node }: Subject): Finding | null {
   if (diskFreeBytes === null || diskTotalBytes === null) return null;
   if (diskFreeBytes >= freeShareMin * diskTotalBytes) return null;
   return {
+    // Manual: `When that is used up, the node takes no more data` Less than a tenth of the volume is free.
     severity: "risk",
     text: `The disk of ${address} has ${bytesText(diskFreeBytes)} left of ${bytesText(diskTotalBytes)}. When that is used up, the node takes no more data.`,
     advice: "Free space, or move the data to a larger disk.",
@@ -151,6 +158,7 @@ function slowSyncs({ node }: Subject): Finding | null {
   const syncMs = isSlowNow ? latest.tookMs : node.syncMs;
   if (syncMs === null || syncMs <= syncMsMax) return null;
   return {
+    // Manual: `ms to sync the log` A voter's syncs take more than 20 ms: see [slow disks](guarantees.md#slow-disks).
     severity: "risk",
     text: `The disk of ${address} takes ${syncMs.toFixed(0)} ms to sync the log. Each write waits for a sync on a majority of the nodes.`,
     advice: "Stop other writers on that disk, or use a faster disk.",
@@ -188,6 +196,7 @@ function memoryNearlyFull({ node, text }: Subject): Finding | null {
   if (memoryBytes === null || !memoryMaxBytes || memoryBytes <= 0.9 * memoryMaxBytes) return null;
   const policy = text("maxmemory_policy");
   return {
+    // Manual: `that maxmemory allows` The data exceed 90 % of [`maxmemory`](memory.md#maxmemory). It is a risk with the policy `noeviction`.
     severity: policy === "noeviction" ? "risk" : "hint",
     text: `${address} uses ${bytesText(memoryBytes)} of the ${bytesText(memoryMaxBytes)} that maxmemory allows. Above that limit, ${policy === "noeviction" ? "writes are refused" : `keys are evicted (${policy})`}.`,
     advice: "Raise maxmemory if the machines have spare memory, or delete unneeded keys.",
@@ -206,6 +215,7 @@ function clientsNearlyFull({ node, number }: Subject): Finding | null {
   if (most === null || clients === null || clients < clientShareMax * most) return null;
   if (clients >= most) return turnsClientsAway(node);
   return {
+    // Manual: `clients, and the limit is` The node has 90 % of `maxclients`.
     severity: "risk",
     text: `${address} has ${clients} clients, and the limit is ${most}. At the limit, new connections are refused.`,
     advice: clientsAdvice,
@@ -220,6 +230,7 @@ const clientsAdvice =
 export function turnsClientsAway(node: Pick<NodeView, "address" | "role">): Finding {
   const leads = node.role === "leader";
   return {
+    // Manual: `has reached maxclients` The node refuses new connections. It is `DOWN` on the leader.
     severity: leads ? "down" : "risk",
     text: `${node.address} has reached maxclients and refuses new connections.${leads ? " It is the leader, so new clients cannot write." : ""}`,
     advice: clientsAdvice,
@@ -230,6 +241,7 @@ export function turnsClientsAway(node: Pick<NodeView, "address" | "role">): Find
 function indexesSuspended({ node, number, text }: Subject): Finding | null {
   if ((number("search_indexes_suspended") ?? 0) === 0) return null;
   return {
+    // Manual: `has suspended search indexes` The indexes have exceeded their [memory](search.md#memory), or have failed.
     severity: "risk",
     text: `${node.address} has suspended search indexes, and cannot answer queries on them: ${text("search_suspended_names")}. Its log has the cause.`,
     advice: "Drop an index, or give the node more memory and raise search-max-memory.",
@@ -242,6 +254,7 @@ function unlimitedInContainer({ node, number, text }: Subject): Finding | null {
   const limitBytes = number("machine_memory_limit_bytes");
   if (limitBytes === null || node.memoryMaxBytes !== 0 || node.tier !== null || node.isWitness) return null;
   return {
+    // Manual: `has a cgroup memory limit` The node has neither [`maxmemory`](memory.md#how-much-memory) nor a tier.
     severity: "hint",
     text: `${node.address} has a cgroup memory limit of ${bytesText(limitBytes)} (from a container or systemd, for example) but no maxmemory: the kernel will kill the node if it exceeds the limit.`,
     advice: "Set maxmemory to about half of the limit: snapshots and clients also need memory.",
@@ -252,6 +265,7 @@ function unlimitedInContainer({ node, number, text }: Subject): Finding | null {
 function snapshotsFail({ node, text }: Subject): Finding | null {
   if (text("rdb_last_bgsave_status") !== "err") return null;
   return {
+    // Manual: `failed to write its last snapshot` The node's log has the cause.
     severity: "risk",
     text: `${node.address} failed to write its last snapshot, so its Raft log cannot be compacted.`,
     advice: "See the node's log messages for the cause; usually the disk is full.",
@@ -266,6 +280,7 @@ function certificateExpires({ node, number }: Subject): Finding | null {
   if (seconds === null || seconds >= certificateSecondsMin) return null;
   const when = seconds <= 0 ? "has expired" : `expires in ${durationText(seconds)}`;
   return {
+    // Manual: `Clients and nodes reject an expired certificate` The certificate expires within 30 days, or has expired: [renew it](security.md#renew-a-certificate).
     severity: seconds <= 0 ? "down" : "risk",
     text: `The certificate of ${node.address} ${when}. Clients and nodes reject an expired certificate.`,
     advice: "Replace the certificate file; the node reloads it automatically.",
@@ -277,6 +292,7 @@ function certificateRefused({ node, text }: Subject): Finding | null {
   const reason = text("tls_reload_error");
   if (reason === "") return null;
   return {
+    // Manual: `still uses its previous certificate` The node has refused [the new files](security.md#renew-a-certificate).
     severity: "risk",
     text: `${node.address} still uses its previous certificate, because ${reason}.`,
     advice: "Correct the files before this node restarts: it has the previous certificate in memory only.",
@@ -297,6 +313,7 @@ function wanderingLeader({ node, text, number, option }: Subject): Finding | nul
   }
   if (count <= leadersAnHourMax) return null;
   return {
+    // Manual: `leaders within an hour` There were more than five.
     severity: "risk",
     text: `The cluster has had ${count} leaders within an hour. Each leader change briefly delays clients.`,
     advice:
@@ -309,6 +326,7 @@ function openToAll({ node, option }: Subject): Finding | null {
   const needsPassword = node.needsPassword ?? option("requirepass") !== "";
   if (needsPassword || option("protected-mode") !== "no") return null;
   return {
+    // Manual: `accepts commands from anyone who can reach it` The node has no [password](security.md#passwords), and `protected-mode no`.
     severity: "hint",
     text: `${node.address} accepts commands from anyone who can reach it: it has no password, and protected-mode is off.`,
     advice: "Set the same cluster-password on every node, and then requirepass on one of them.",
@@ -319,6 +337,7 @@ function openToAll({ node, option }: Subject): Finding | null {
 function ignoredPassword({ node, text }: Subject): Finding | null {
   if (text("requirepass_ignored") !== "yes") return null;
   return {
+    // Manual: `ignores its requirepass` The cluster's [passwords](security.md#passwords) override the node's option.
     severity: "hint",
     text: `${node.address} ignores its requirepass: CONFIG SET or ACL SETUSER has changed the passwords of the user default on all nodes.`,
     advice: "Put the current password into the node's options, or set the password of all nodes again.",
@@ -331,6 +350,7 @@ function fewOpenFiles({ node, number, option }: Subject): Finding | null {
   const possible = number("maxclients");
   if (possible === null || !(wanted > possible)) return null;
   return {
+    // Manual: `can accept only … clients` The limit on open files is below `maxclients`.
     severity: "hint",
     text: `${node.address} can accept only ${possible} clients, although maxclients is ${wanted}: its open-file limit is ${number("machine_open_files_max")}.`,
     advice: "Raise the limit on open files where the node is started: LimitNOFILE in a systemd unit.",
@@ -341,6 +361,7 @@ function fewOpenFiles({ node, number, option }: Subject): Finding | null {
 function hugePages({ node, text }: Subject): Finding | null {
   if (text("machine_huge_pages") !== "always") return null;
   return {
+    // Manual: `transparent huge pages` They are set to `always`.
     severity: "hint",
     text: `${node.address} runs with transparent huge pages set to always, which increases memory use and causes latency spikes.`,
     advice: "Set transparent huge pages to madvise.",

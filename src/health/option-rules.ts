@@ -18,6 +18,7 @@ export function differentShardOptions(nodes: readonly NodeView[]): readonly Find
     );
     return [
       {
+        // Manual: `differs between shards` An option such as `maxmemory` has different values.
         severity: "hint",
         text: `${name} differs between shards: it is ${places.join(", but ")}. Each value applies only to the keys and clients of its shard.`,
         advice: "Unless that is intended, set the same value on all shards.",
@@ -40,6 +41,7 @@ export function differentPasswordNeeds(nodes: readonly NodeView[]): readonly Fin
   if (guarded.length === 0 || open.length === 0) return [];
   return [
     {
+      // Manual: `Clients need a password on` Only some members require a [password](security.md#passwords).
       severity: "risk",
       text: `Clients need a password on ${addressesOf(guarded)}, but none on ${addressesOf(open)}.`,
       advice:
@@ -61,6 +63,7 @@ export function clusterErrorsShown(answers: readonly NodeAnswer[]): readonly Fin
   if (!isConcerned) return [];
   return [
     {
+      // Manual: `answer with a cluster's errors during an outage` The nodes have `follower-mode standalone` without [`standalone yes`](clients.md#without-a-majority).
       severity: "hint",
       text: "The nodes present themselves as a standalone Redis, but answer with a cluster's errors during an outage. Workers such as Celery's exit on those.",
       advice: "Restart the nodes one at a time with the option standalone yes.",
@@ -80,6 +83,7 @@ export function autoInitWithheld(answers: readonly NodeAnswer[]): readonly Findi
         settings.get("join") === "",
     )
     .map(({ address }) => ({
+      // Manual: `auto-init has no effect` The node [waits for a cluster](deployment.md#as-a-systemd-service).
       severity: "hint",
       text: `auto-init has no effect on ${formatAddress(address)}, because an option such as cluster-password or protected-mode no lets it join other machines.`,
       advice: "Restart it with join for a cluster of several machines, or with init yes for a single one.",
@@ -128,10 +132,12 @@ export function differentOptions(answers: readonly NodeAnswer[]): readonly Findi
     if (name === "cluster-enabled" || name === "standalone") {
       const text = `${difference}: ${name === "standalone" ? "clients get different errors" : "a client that detects clusters behaves differently"} on each node.`;
       const advice = "Restart the nodes one at a time with the same value.";
+      // Manual: `a client that detects clusters behaves differently` The nodes differ in `cluster-enabled` or `standalone`.
       return [{ severity: "hint", text, advice, command: "" }];
     }
     return [
       {
+        // Manual: `the cluster's behaviour depends on which node is the leader` The nodes of a shard differ in an option such as `maxmemory` or `election-timeout`.
         severity: "hint",
         text: `${difference}: the cluster's behaviour depends on which node is the leader.`,
         advice: "Set the same value on all nodes, and in their configuration files.",

@@ -73,6 +73,7 @@ export function unpinnedPrefixes(nodes: readonly ReportingNode[], ownerCount: nu
     const node = nodes.find(({ prefixes }) => prefixes.some((each) => each.prefix === prefix))!;
     return [
       {
+        // Manual: `Pin the prefix` Scripts use keys with one prefix on several shards: see [pinned prefixes](cross-shard.md#pinned-prefixes).
         severity: undeclared > 0 && ownerCount === 1 ? "risk" : "hint",
         text: ownerCount > 1 ? happened : forecastOf(view),
         advice:

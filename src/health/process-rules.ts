@@ -41,6 +41,7 @@ export function absentNodeFinding(
   const fact = `${name} is not a member of the shard of ${peer}, although its machine is in the cluster with ${sibling}`;
   if (field("raft_state") === "")
     return {
+      // Manual: `That node does not answer` With [`processes`](membership.md#use-all-cores), one node of a machine has left its shard and exited.
       severity: "risk",
       text: `${fact}. That node does not answer.`,
       advice:
@@ -51,12 +52,14 @@ export function absentNodeFinding(
   const isEmpty = ["uninitialized", "joining"].includes(field("raft_state"));
   if (!isEmpty)
     return {
+      // Manual: `Its state is` Such a node runs, but is no member of its shard.
       severity: "risk",
       text: `${fact}. Its state is ${field("raft_state")}.`,
       advice: "If this persists, ask that node:",
       command: `vlot doctor ${name}`,
     };
   return {
+    // Manual: `It waits to join:` Such a node has no cluster.
     severity: "risk",
     text: `${fact}. ${status === "" ? "It has no cluster." : `It waits to join: ${status}`}`,
     advice:

@@ -262,6 +262,7 @@ function withRejoinAdvice(
   if (nodes.length > 0 && nodes.every(({ role }) => role === "uninitialized"))
     return [
       {
+        // Manual: `The shard has lost its data` See [when a shard is lost](sharding.md#when-a-shard-is-lost).
         severity: "down",
         text: `The shard has lost its data: ${addressesOf(nodes)} started with an empty directory.`,
         advice:

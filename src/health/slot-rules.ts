@@ -25,6 +25,7 @@ export function vacantSlots(shards: readonly Pick<SlotClaim, "slots">[]): readon
   const vacant = rangesOf((slot) => !owned.has(slot));
   return [
     {
+      // Manual: `No shard owns the slots` [Assign them](sharding.md#cluster-commands).
       severity: "down",
       text: `No shard owns the slots ${formatSlots(vacant)}: commands with their keys fail.`,
       advice: "Assign the slots to a shard by running this on any of its nodes.",
@@ -47,6 +48,7 @@ export function contestedSlots(
       if (both.length === 0) return [];
       return [
         {
+          // Manual: `both claim the slots` A shard was [restored without `--rejoin`](sharding.md#if-old-nodes-come-back), or bootstrapped again.
           severity: "down",
           text: `The shards of ${one.address} and ${other.address} both claim the slots ${formatSlots(both)}: a key can have two values.`,
           advice:
@@ -62,6 +64,7 @@ export function contestedSlots(
 export function shardWithoutSlots(nodes: readonly NodeView[]): Finding {
   const addresses = nodes.map(({ address }) => address);
   return {
+    // Manual: `owns no slots` [Add](sharding.md#add-a-shard) or remove the shard.
     severity: "hint",
     text: `The shard of ${addresses[0]} owns no slots, so it holds no data.`,
     advice: "Give the shard its share of the slots, or remove it with vlot shard remove.",
@@ -77,6 +80,7 @@ export function missingShards(nodes: readonly NodeView[], shardCount: number): r
   if (node === undefined) return [];
   return [
     {
+      // Manual: `runs with processes` The cluster has fewer shards than the option [`processes`](membership.md#use-all-cores).
       severity: "risk",
       text: `${node.address} runs with processes ${node.processes}, but its cluster has ${shardCount === 1 ? "only one shard" : `only ${shardCount} shards`}.`,
       advice:

@@ -11,6 +11,7 @@ export function spareProblems(nodes: readonly NodeView[]): readonly Finding[] {
   const replacesVoters = sharedNumber(leader, "dead-member-timeout") > 0;
   if (sharedNumber(leader, "voter-count") === 0) return replacesVoters ? [timeoutIgnored(leader, nodes)] : [];
   const unreplaced = votersWithoutSpare(nodes).map(({ address, isWitness }): Finding => ({
+    // Manual: `No spare can replace` With [`voter-count`](membership.md#replace-nodes-automatically), a voter does not answer, and no spare has its role.
     severity: "risk",
     text: `No spare can replace the ${isWitness ? "witness" : "data node"} ${address}, which does not answer. It remains a voter.`,
     advice:
@@ -28,6 +29,7 @@ function voterCountProblems(leader: NodeView, nodes: readonly NodeView[]): reado
   if (wanted === 1 && nodes.length > 1)
     return [
       {
+        // Manual: `voter-count is 1` There are several members, but only one votes.
         severity: "risk",
         text: `voter-count is 1, although there are ${nodes.length} members: writes are acknowledged from one disk, and no other node takes over if ${leader.address} fails.`,
         advice: "Set voter-count to 3 or more, and run at least that many nodes.",
@@ -39,6 +41,7 @@ function voterCountProblems(leader: NodeView, nodes: readonly NodeView[]): reado
   if (count >= wanted) return [];
   return [
     {
+      // Manual: `but the cluster has only` There are fewer voters than `voter-count`. It is a risk if there is only one.
       severity: count === 1 ? "risk" : "hint",
       text: `voter-count is ${wanted}, but the cluster has only ${count === 1 ? "1 voter, so writes are acknowledged from one disk" : `${count} voters`}.`,
       advice: `Start more nodes with --join ${leader.address}, or lower voter-count. The leader promotes a spare when it has caught up; a witness only as the first one beside two data nodes.`,
@@ -55,6 +58,7 @@ function timeoutTooShort(leader: NodeView): readonly Finding[] {
   if (timeoutMs === 0 || timeoutMs >= deadMemberTimeoutMsMin) return [];
   return [
     {
+      // Manual: `dead-member-timeout is only` It is below 10 seconds.
       severity: "hint",
       text: `dead-member-timeout is only ${timeoutMs} milliseconds: a restart takes longer, so a node that restarts can be removed from the cluster.`,
       advice:
@@ -83,6 +87,7 @@ function votersWithoutSpare(nodes: readonly NodeView[]): readonly NodeView[] {
 function timeoutIgnored(leader: NodeView, nodes: readonly NodeView[]): Finding {
   const voterCount = nodes.filter(({ isVoter }) => isVoter).length;
   return {
+    // Manual: `dead-member-timeout has no effect` `voter-count` is not set.
     severity: "hint",
     text: "dead-member-timeout has no effect, because voter-count is 0: no voter is replaced automatically.",
     advice: "Set voter-count to the number of voters that the cluster should keep, and start a spare.",

@@ -98,12 +98,14 @@ export function tierFinding({ address, tier }: TieredNode): Finding | null {
   const moreCount = corruptKeyCount - corruptKeys.length;
   if (corruptKeyCount > 0)
     return found(
+      // Manual: `has corrupt values` See [keys that stay corrupt](repair.md#keys-that-stay-corrupt).
       "risk",
       `has corrupt values, and commands that need them fail: ${[...corruptKeys, ...(moreCount > 0 ? [`${moreCount} more that its log names`] : [])].join(", ")}`,
       "Unless another member has the values, delete or overwrite the keys, or restore them with vlot restore --keys --replace. Until then backups leave them out, and new members and Redis replicas may not get the data. Then check the disk.",
     );
   if (writeError !== "")
     return found(
+      // Manual: `cannot write to its tier` The disk is full or failing.
       "risk",
       `cannot write to its tier (${writeError}), so its values stay in memory`,
       "Free space on the disk of its data directory. The node then continues by itself.",
@@ -113,12 +115,14 @@ export function tierFinding({ address, tier }: TieredNode): Finding | null {
   const staying = `Key names, values below 64 bytes, JSON documents above 8 MB and the pending entries of large streams stay in memory.${names === "" ? "" : ` The keys that keep the most there are ${names}.`}`;
   if (budgetBytes > 0 && residentLimitBytes > 0 && residentBytes > nearLimitShare * residentLimitBytes)
     return found(
+      // Manual: `of data that cannot move to its tier` The [resident data](memory.md#resident-data) exceed 80 % of `tier-max-resident`. The text names the largest keys.
       "risk",
       `has ${bytesText(residentBytes)} of data that cannot move to its tier, and as a leader refuses writes that need memory from ${bytesText(residentLimitBytes)} on`,
       `${staying} Delete keys, or raise tier-max-resident if the machine has the memory.`,
     );
   if (budgetBytes > 0 && hotBytes > excessFactor * budgetBytes + excessBytesMin)
     return found(
+      // Manual: `of values in memory, although tier-memory is` The values in memory exceed 1.5 times `tier-memory` by 16 MB.
       "hint",
       `has ${bytesText(hotBytes)} of values in memory, although tier-memory is ${bytesText(budgetBytes)}`,
       `${staying} Plan the machine's memory for them.`,
@@ -126,12 +130,14 @@ export function tierFinding({ address, tier }: TieredNode): Finding | null {
   if (readCount < readCountMin) return null;
   if (readMs > slowReadMs)
     return found(
+      // Manual: `ms on average to read a value from its tier` A read takes more than 5 ms.
       "hint",
       `needs ${readMs.toFixed(1)} ms on average to read a value from its tier`,
       "Put the data directory on a local SSD, or raise tier-memory.",
     );
   if (blockingReadCount <= blockingShareMax * readCount) return null;
   return found(
+    // Manual: `could not prefetch` More than a quarter of the tier's reads [have blocked the node](memory.md#data-larger-than-memory).
     "hint",
     `could not prefetch ${blockingReadCount} of ${readCount} values from its tier, and all clients waited for those`,
     "Pass the keys of scripts as KEYS, send reads to the leader instead of using READONLY, or raise tier-memory.",

@@ -6,6 +6,9 @@ import type { NodeView } from "./node-view.ts";
 import { addressesOf } from "./phrases.ts";
 
 function step(text: string, advice: string, command = ""): readonly Finding[] {
+  // Manual: `is missing on` Step 1 of [introducing or replacing the token](security.md#introduce-or-replace-the-token) is not finished.
+  // Manual: `these gateways do not use it yet` Step 2 of that procedure is not finished.
+  // Manual: `are still accepted by` Step 3 of that procedure is not finished.
   return [{ severity: "hint", text, advice, command }];
 }
 

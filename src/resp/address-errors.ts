@@ -10,6 +10,7 @@ const remedy = "Check the firewalls, or restart";
 
 export const addressErrors = {
   notReached: (reason: string): string => `ERR not reached: ${reason}`,
+  // Manual: See [the address of a node](membership.md#the-address-of-a-node).
   newNodeUnreached: (member: Node, address: string, reason: string): string =>
     `TRYAGAIN node ${member.id} at ${member.address} does not reach the new node at ${address} (${reason}). ${remedy} the new node with an address that all nodes reach, in --addr host:port`,
   memberUnreached: (member: Node, address: string, reason: string): string =>

@@ -13,6 +13,7 @@ export const crossShardErrors = {
     "CROSSSLOT The source and the destination of a compaction rule must be in one slot. Give them the same {hash tag}",
   linkOnOtherShard: (key: string) =>
     `ERR The key ${quoted(key.slice(0, shownKeyBytesMax))} of a compaction rule is not on this shard. Remove the rule with TS.DELETERULE, and create it between keys with the same {hash tag}`,
+  // Manual: See [locks](cross-shard.md#locks-and-hot-keys).
   keysLocked: "TRYAGAIN The command was not executed: its keys are locked by a cross-shard transaction",
   keyReserved:
     "TRYAGAIN The command was not executed: an element of its keys is reserved for a blocked client",
@@ -62,6 +63,7 @@ export const crossShardErrors = {
   argumentsTooLarge: (megabytes: number): string =>
     `ERR a command on several shards may have ${megabytes} MB of arguments at most`,
   /** `prefix`, here and below, is one that the keys have in common and that can be pinned; null if there is none. */
+  // Manual: See the [limits](limits.md#cross-shard-commands), and [pins](cross-shard.md#pins).
   valuesTooLarge: (megabytes: number, prefix: string | null): string =>
     `ERR the command would send more than ${megabytes} MB of values between shards: ${waysOut(prefix)}`,
   /** Scripts can store the rest, so they are the same on every node. The first two begin as in Redis Cluster. */
@@ -82,6 +84,7 @@ export const crossShardErrors = {
     `ERR Script attempted to access a locked key: '${key.slice(0, shownKeyBytesMax)}' is used by a cross-shard transaction. Declare it as a key of the script`,
   scriptUsesAllKeys: (name: string, canBePinned: boolean): string =>
     `ERR Script attempted to use all keys with '${name}', but they are on several shards. Send that command outside the script${canBePinned ? ", or use a pinned database" : ""}`,
+  // Manual: A script has returned `MOVED`, `TRYAGAIN slot` or `NOSCRIPT`. The prefix keeps nodes from sending it again.
   reservedScriptError: (error: string): string => `ERR Script was executed and returned: ${error}`,
 } as const;
 

@@ -1,10 +1,14 @@
 // The catalogue of error replies: the error texts that a client can get from vlot, each once. (Not here are those that
 // say why an option was not set: they follow from the option table, in `config/`. The parser's stand with its limits.)
 // Texts are without the leading dash, ready for `Reply.error`, and where Redis has the error they are those of Redis 7.2
-// to the byte; those of the Raft section are RedisRaft's, so that scripts written for it go on working.
+// to the byte; those about Raft are RedisRaft's, so that scripts written for it go on working.
 //
 // Constants are in `errors`, one row each; a text with something to fill in is a function of `errorFor`. What is filled in
 // may hold any byte: `Reply.error` turns CR and LF into spaces, as Redis does. This file knows no command and no state.
+//
+// docs/reference/errors.md is generated from all catalogues of this folder, with the `Manual:` comments above their rows.
+
+import { raftErrors } from "./raft-errors.ts";
 
 export const errors = {
   // ---- arguments
@@ -38,6 +42,7 @@ export const errors = {
   decrementOverflow: "ERR decrement would overflow",
   incrementNotFinite: "ERR increment would produce NaN or Infinity",
   stringTooLong: "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
+  // Manual: See [limits](limits.md#data).
   collectionTooLarge: "ERR collection exceeds maximum allowed size",
   offsetOutOfRange: "ERR offset is out of range",
   lcsNotStrings: "ERR The specified keys must contain string values",
@@ -160,7 +165,9 @@ export const errors = {
     "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?",
   helloVersionNotAnInteger: "ERR Protocol version is not an integer or out of range",
   noProto: "NOPROTO unsupported protocol version",
+  // Manual: The node has `maxclients` clients.
   maxClients: "ERR max number of clients reached",
+  // Manual: Set [a password](security.md#passwords).
   protectedMode:
     "DENIED Redis is running in protected mode because protected mode is enabled and no password is set for the default user. In this mode connections are only accepted from the loopback interface. If you want to connect from external computers to Redis you may adopt one of the following solutions: 1) Just disable protected mode sending the command 'CONFIG SET protected-mode no' from the loopback interface by connecting to Redis from the same host the server is running, however MAKE SURE Redis is not publicly accessible from internet if you do so. Use CONFIG REWRITE to make this change permanent. 2) Alternatively you can just disable the protected mode by editing the Redis configuration file, and setting the protected mode option to 'no', and then restarting the server. 3) If you started the server manually just for testing, restart it with the '--protected-mode no' option. 4) Setup a an authentication password for the default user. NOTE: You only need to do one of the above things in order for the server to start accepting connections from the outside.",
   clientNameInvalid: "ERR Client names cannot contain spaces, newlines or special characters.",
@@ -210,7 +217,9 @@ export const errors = {
   unblocked: "UNBLOCKED client unblocked via CLIENT UNBLOCK",
 
   // ---- data that follow another server's
+  // Manual: A [live import](import.md#live-import) is running.
   following: "READONLY The data follow those of another server: writes go there until vlot import --promote",
+  // Manual: `RAFT.FOLLOW` came from another importer than the last `BEGIN`.
   followingNobody: "NOFOLLOW No live import is running, or another import process has taken over",
   importNeedsEmptyCluster: "NOTEMPTY A live import needs an empty cluster",
   followingNotPermitted: "NOPERM A live import needs a user with all permissions",
@@ -219,6 +228,7 @@ export const errors = {
   keyCountNegative: "ERR Number of keys can't be negative",
   noScript: "NOSCRIPT No matching script. Please use EVAL.",
   noScriptRuns: "NOTBUSY No scripts in execution right now.",
+  // Manual: See [scripts](differences.md#scripts).
   noScriptDebugger:
     "ERR vlot has no script debugger, because scripts run on every node: debug the script on a Redis server",
   scriptDebugMode: "ERR Use SCRIPT DEBUG YES/SYNC/NO",
@@ -226,6 +236,7 @@ export const errors = {
   scriptLineInvalid: "ERR Invalid script shebang",
   scriptEngineInvalid: "ERR Invalid engine in script shebang",
   scriptMayWrite: "ERR Can not execute a script with write flag using *_ro command.",
+  // Manual: See [scripts](differences.md#scripts).
   scriptOverflowed: "ERR Script stopped: it needs more memory or deeper calls than a script may have",
   scriptCallOutside: "ERR redis.call can only be called inside a script invocation",
   scriptCallEmpty: "ERR Please specify at least one argument for this redis lib call",
@@ -233,9 +244,12 @@ export const errors = {
   scriptCommandArity: "ERR Wrong number of args calling Redis command from script",
   scriptCommandRefused: "ERR This Redis command is not allowed from script",
   scriptReadOnly: "ERR Write commands are not allowed from read-only scripts.",
+  // Manual: The data exceed [`maxmemory`](memory.md#maxmemory). A script on several shards also gets this text for a full disk, and any script for `tier-max-resident`.
   outOfMemory: "OOM command not allowed when used memory > 'maxmemory'.",
+  // Manual: See [resident data](memory.md#resident-data).
   tierFull:
     "OOM command not allowed when the data that cannot move to disk exceed 'tier-max-resident'. vlot doctor names the largest keys",
+  // Manual: See [a full disk](memory.md#a-full-disk). It refuses the commands that `maxmemory` refuses, also in transactions, scripts and imports, and any write that is larger than the space left for data.
   diskNearlyFull:
     "MISCONF The disk is nearly full, so commands that add data are refused. Delete keys or free disk space; vlot doctor names the node and the amount",
   libraryLineMissing: "ERR Missing library metadata",
@@ -289,6 +303,7 @@ export const errors = {
   failoverWithoutTarget: "NOGOODSLAVE No suitable replica to promote",
 
   // ---- replication
+  // Manual: To copy a Redis, use a [live import](import.md#live-import).
   replicationRefused:
     "ERR REPLICAOF not allowed in cluster mode: use RAFT.CLUSTER JOIN to add a node to a cluster, and RAFT.NODE REMOVE to remove it",
   promotionRefused:
@@ -308,64 +323,7 @@ export const errors = {
   migrationOvertaken:
     "TRYAGAIN the keys kept changing before they could be deleted here, and now exist on both servers",
 
-  // ---- Raft: what any command may get
-  noCluster: "NOCLUSTER No Raft Cluster",
-  noClusterJoining: "NOCLUSTER No Raft Cluster (joining now)",
-  replacing: "CLUSTERDOWN This node has corrupt files and is waiting to be replaced: use another node",
-  diverged:
-    "CLUSTERDOWN This node has writes that the cluster has lost, and has stopped: use another node, and run vlot doctor",
-  nothingToRejoin:
-    "ERR this node has neither diverged from its cluster, nor is it a single node at the address of another cluster's member",
-  loading: "LOADING Raft module is loading data",
-  clusterDown: "CLUSTERDOWN No raft leader",
-  bootstrapIncomplete:
-    "CLUSTERDOWN Too few of the nodes of bootstrap-expect have joined the cluster: see vlot doctor",
-  throttled: "THROTTLED too many writes are waiting for a majority of the nodes",
-  timeoutNotCommitted: "TIMEOUT not committed yet",
-  timeoutNoQuorum: "TIMEOUT no quorum for read",
-  timeoutNoReply: "TIMEOUT no reply from leader",
-
-  // ---- Raft: administration
-  notLeader: "ERR not leader",
-  transferInProgress: "ERR leader transfer is in progress",
-  timeCatchesUp:
-    "ERR this shard's time is less than 5 minutes ahead of the clocks, which catch up by themselves",
-  resetDuringMigration: "TRYAGAIN the time cannot be reset while slots migrate to or from this shard",
-  transferTimedOut: "ERR transfer timed out",
-  transferOtherLeader: "ERR different node elected leader",
-  votingChangeInProgress: "ERR one voting change only",
-  clusterIdLength: "ERR cluster id must be 32 characters",
-  clusterAlreadyMember: "ERR Already cluster member",
-  leavingAlready: "ERR this node is about to leave its cluster",
-  clusterSupports: "RAFT.CLUSTER supports INIT / JOIN only",
-  joinFailed: "ERR failed to connect to cluster for join, please check log",
-  nodeAddressInvalid: "ERR invalid node address",
-  otherClusterName: "ERR this cluster has a different cluster-name",
-  otherClusterId: "ERR this cluster has a different id",
-  nodeIdInvalid: "ERR invalid node id",
-  nodeIdUsed: "ERR node id has already been used in this cluster",
-  nodeIdUnknown: "ERR node id does not exist",
-  nodeIdRemoved: "ERR node id has been removed from this cluster",
-  formerMemberBootstrap:
-    "ERR this node was a member of a cluster, so this command bootstraps no new one: send it CLUSTER RESET first",
-  founderRefused: "ERR this node gave its bootstrap vote to another node, or is already in a cluster",
-  lastVoter: "ERR the last voting node cannot be removed or demoted while the cluster has other members",
-  nonVotingBootstrap: "ERR this node has voting no, so it can only join a cluster",
-  nodeSupports: "ERR RAFT.NODE supports ADD / REMOVE / REPLACE / MOVE / PROMOTE / DEMOTE only",
-  handoverPending: "TRYAGAIN a spare is taking over the vote of that node",
-  transferTargetNonVoting: "ERR the target node is a non-voting replica: run RAFT.NODE PROMOTE first",
-  transferTargetLoading: "LOADING the target node is still loading or applying its data",
-  transferTargetInvalid: "ERR invalid target node id",
-  invalidArgument: "ERR invalid argument",
-  compactAsyncInvalid: "ERR invalid compact async value",
-  snapshotFailed: "ERR the snapshot failed, please check log",
-  snapshotsLent: "ERR too many clients are reading snapshots, try again later",
-  snapshotNotLent: "ERR no exported snapshot has this id, or the export has expired: request a new snapshot",
-  snapshotCount: "ERR count must be between 1 and 1048576",
-  debugSubcommandInvalid: "ERR invalid debug subcommand",
-  traceInvalid: "ERR the number of entries to trace must be between 0 and 100000",
-  debugExecFailed: "Bad command or failed to execute",
-  debugNoSuchCommand: "ERR unknown command",
+  ...raftErrors,
 } as const;
 
 /** Why a command that was allowed when it was queued is not any more. */
@@ -398,6 +356,7 @@ const quotedBytesMax = 128;
 
 /** Texts with something to fill in. All take and give byte strings. */
 export const errorFor = {
+  // ---- calls of Redis commands
   /** `reason` is the text of another error. */
   transactionDiscarded: (reason: string): string => `EXECABORT Transaction discarded because of: ${reason}`,
   /** `command` in lower case; a subcommand with its parent: `client|kill`. */
@@ -512,11 +471,16 @@ export const errorFor = {
     `NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no longer allowed for the following reason: ${lostPermissions[reason]}`,
   configUnknownOption: (name: string): string =>
     `ERR Unknown option or number of arguments for CONFIG SET - '${name}'`,
+
+  // ---- the cluster and its log
+  // Manual: See [passwords](security.md#passwords).
   passwordCutsLinks: (reason: string): string =>
     `ERR CONFIG SET failed (possibly related to argument 'requirepass') - the nodes could no longer connect to each other: ${reason}. First set the same cluster-password on every node`,
   /** The log cannot take writes; `cause` is the system's error text. The code is Redis' for an AOF that cannot. */
+  // Manual: The disk has [no space even for deletions](memory.md#a-full-disk). The text has the amount to free. For `RAFT.TRANSFER_LEADER`, it is the target's disk.
   logUnwritable: (cause: string): string => `MISCONF Errors writing to the Raft log: ${cause}`,
   /** A write that some of the nodes would not understand yet; see base/version.ts. */
+  // Manual: See [feature levels](upgrades.md#feature-levels).
   levelTooLow: (command: string, needed: number, level: number): string =>
     `ERR '${command}' needs feature level ${needed}, and the cluster runs at ${level} until all of its nodes are upgraded`,
   shardLevelTooLow: (rule: string, needed: number): string =>
@@ -551,11 +515,13 @@ export const errorFor = {
   raftParameterOfNode: (name: string): string =>
     `ERR '${name}' is a per-node option: there is no cluster-wide value to reset`,
   /** RAFT.CLUSTER INIT and JOIN where others have data; `finding` says where, and what to do. */
+  // Manual: `RAFT.CLUSTER` has found data in the parent or a child of `dir`: see [the wrong directory](membership.md#the-wrong-directory).
   dataNearby: (finding: string): string => `ERR ${finding}`,
   /** RAFT.NODE ADD with the address of a member. */
   addressInUse: (nodeId: number): string =>
     `ERR node ${nodeId} has this address: remove it first (RAFT.NODE REMOVE ${nodeId})`,
   /** The same while that member is silent, but was heard of just now. */
+  // Manual: That member has been silent for less than two election timeouts.
   addressInDoubt: (nodeId: number): string =>
     `TRYAGAIN node ${nodeId} has this address and was recently active: if that node is gone, retry`,
   /** RAFT.NODE MOVE to where another member answers. */
@@ -569,6 +535,7 @@ export const errorFor = {
   /** To whoever would remove or replace a voter without which nothing could be committed. */
   nodeNeeded: (nodeId: number, here: number, voters: number): string =>
     `TRYAGAIN node ${nodeId} is needed: only ${here} of the ${voters} remaining voting nodes can be reached, which is not a majority. Restart the unreachable nodes, or remove them first`,
+  // Manual: The node is a learner or a witness, its disk is full, or it has granted the leader a read lease.
   electionFailed: (reason: string): string => `ERR failed to start an election: ${reason}`,
   /** `text` is one of the parser's, such as `too big inline request`. */
   protocol: (text: string): string => `ERR Protocol error: ${text}`,

@@ -5,6 +5,7 @@ export const gatewayErrors = {
     `ERR '${name}' is not available through a gateway: connect to a node`,
   nodeOption: (name: string): string =>
     `ERR CONFIG SET failed (possibly related to argument '${name}') - each node has its own value of this option: connect to the nodes`,
+  // Manual: See [which cluster it serves](gateway.md#which-cluster-it-serves).
   otherCluster:
     "LOADING The addresses in this gateway's join do not all belong to its cluster: see its log, or /readyz",
   loginRefused: "LOADING The nodes refuse this gateway's login: see its log, or /readyz",

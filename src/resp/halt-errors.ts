@@ -1,8 +1,10 @@
 // The error replies about nodes that have halted at a command, and about skipping it.
 
 export const haltErrors = {
+  // Manual: See [halted nodes](halted-nodes.md).
   halted: (index: number, position: number): string =>
     `CLUSTERDOWN The node has halted at log index ${index}, position ${position}, ${position === 0 ? "because its snapshot has a value that cannot be decoded" : "a command that crashed it twice"}: see vlot doctor`,
+  // Manual: See [lost keys](repair.md#lost-keys).
   haltedAtCorruption: (index: number): string =>
     `CLUSTERDOWN The node has halted at log index ${index}, which needs a corrupt value: see vlot doctor`,
   metCorruptValue: (problem: string): string =>

@@ -34,6 +34,7 @@ export const httpErrors = {
   notSent: "TRYAGAIN The request was not executed: the node is shutting down, or has closed this client",
   outcomeUnknown:
     "TIMEOUT The node closed this client before it had the reply. The command may have been executed",
+  // Manual: See [when a node fails](http-api.md#when-a-node-fails).
   retried:
     "TIMEOUT The client has sent this command before and got no response. It may have been executed then, and was not executed again",
   notUtf8:

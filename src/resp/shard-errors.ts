@@ -3,6 +3,7 @@
 const nodeNameLength = 40;
 
 export const shardErrors = {
+  // Manual: Give the keys the same `{tag}`, or use [standalone mode](cross-shard.md).
   crossSlot: "CROSSSLOT Keys in request don't hash to the same slot",
   sortByOtherSlots:
     "ERR BY option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.",
@@ -38,11 +39,13 @@ export const shardErrors = {
   /** RAFT.SHARDGROUP; the first as RedisRaft has it. */
   linkAddressInvalid: "ERR invalid address/port specified",
   shardGroupSupports: "ERR RAFT.SHARDGROUP supports GET and LINK only",
+  // Manual: RedisRaft's `RAFT.SHARDGROUP ADD` and `REPLACE` are not supported.
   slotsFromOutside:
     "ERR slot ownership cannot be set directly: migrate slots with CLUSTER MIGRATESLOTS, SETSLOT or MIGRATION",
   notTheBootstrapShard: "ERR this shard has become part of another cluster",
   slotWaits: "TRYAGAIN the slot is migrating to another shard, which does not answer",
   slotNotServed: "CLUSTERDOWN Hash slot not served",
+  // Manual: See [if old nodes come back](sharding.md#if-old-nodes-come-back).
   shardReplaced:
     "CLUSTERDOWN this shard was declared lost and serves no slots: use another node of the cluster",
   otherTakeover: "ERR another restored shard is taking over these slots",

@@ -9,8 +9,10 @@ interface Node {
 export const witnessErrors = {
   noData: (leader: string | null): string =>
     `ERR this node is a witness and has no data: connect to a data node${leader === null ? "" : `, such as ${leader}`}`,
+  // Manual: See [while a data node is away](witnesses.md#while-a-data-node-is-away).
   awaitsNodes: (nodes: readonly Node[]): string => `CLUSTERDOWN No raft leader: ${awaitedText(nodes)}`,
   bootstrap: "ERR this node is a witness, so it can only join a cluster",
+  // Manual: Every majority must include a data node.
   majority: "ERR most of the voters would be witnesses: add a data node or remove a witness first",
   transferTarget: "ERR the target node is a witness, which has no data",
   otherRole: (id: number): string => `ERR node ${id} was added with another role: remove it, and join again`,

@@ -1,4 +1,4 @@
-// The limits of indexes and queries, and the error by which anything about them is refused. docs/reference/search.md has the table.
+// The limits of indexes and queries, and the error by which anything about them is refused. docs/reference/limits.md#search has the table.
 
 import type { Budget, BudgetLimits } from "../base/budget.ts";
 

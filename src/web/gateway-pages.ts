@@ -64,7 +64,12 @@ function metricsOf({ certificateExpiresInSeconds, info: infoText, server }: Gate
   const info = new InfoSections(infoText());
   addRedisMetrics(text, info);
   addSlowCommands(text, server.slowLog);
-  text.fields("vlot_gateway_", rows, (field) => Number(info.get(`gateway_${field}`)));
+  addGatewayMetrics(text, info);
   addCertificateMetric(text, certificateExpiresInSeconds());
   return text.text;
+}
+
+/** Adds the metrics that only a gateway has. */
+export function addGatewayMetrics(text: MetricText, info: InfoSections): void {
+  text.fields("vlot_gateway_", rows, (field) => Number(info.get(`gateway_${field}`)));
 }

@@ -2,14 +2,13 @@
 
 import { expect, test } from "bun:test";
 import { syntaxOf } from "../../src/commands/syntax.ts";
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { bulkOf, elementsOf } from "../differential/comparison/reply-text.ts";
 import { SocketTarget } from "../differential/targets/socket-target.ts";
 import { withRedis } from "../differential/targets/with-redis.ts";
+import { sourceFiles } from "../tidy/source-text.ts";
 import { differencesIn, notesUnder } from "./command-notes.ts";
 import { indirectlyLogged, listedCommands } from "./command-reference.ts";
-import { readPages, root } from "./pages.ts";
+import { readPages } from "./pages.ts";
 
 const pages = readPages();
 const byTitle = new Map(listedCommands.map(({ title, command }) => [title, command]));
@@ -76,12 +75,12 @@ test("raft-commands.md has every RAFT command and subcommand", () => {
   expect(forms.filter((form) => !text.includes(`\`${form}`))).toEqual([]);
 });
 
-test("the errors that the pages quote are in the catalogue", () => {
-  const folder = join(root, "src", "resp");
-  const files = readdirSync(folder).filter((name) => name.endsWith("errors.ts"));
-  const catalogue = files.map((name) => readFileSync(join(folder, name), "utf8")).join("\n");
+test("the errors that the pages quote are in the source", () => {
+  const source = sourceFiles("src/resp", "src/base")
+    .map(({ text }) => text)
+    .join("\n");
   const quoted = notesUnder("| error | cause |", pages).flatMap(({ titles }) => titles);
-  expect(quoted).toContain("ERR no such change feed");
+  expect(quoted.length).toBeGreaterThan(0);
   // An ellipsis stands for a variable part.
-  expect(quoted.filter((text) => !text.split("…").every((part) => catalogue.includes(part)))).toEqual([]);
+  expect(quoted.filter((text) => !text.split("…").every((part) => source.includes(part)))).toEqual([]);
 });

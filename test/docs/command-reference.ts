@@ -15,7 +15,7 @@ export interface ListedCommand {
 }
 
 const sketchText =
-  "See also [limits](probabilistic.md#limits) and the [differences from RedisBloom](probabilistic.md#compatibility).";
+  "See also [limits](limits.md#probabilistic-types) and the [differences from RedisBloom](probabilistic.md#compatibility).";
 const searchText =
   "[Search](search.md) and [text search](text-search.md) describe the options. Each has its differences from Redis: [search](search.md#differences-from-redis), [text search](text-search.md#differences-from-redis).";
 
@@ -33,7 +33,7 @@ const sections: Readonly<Record<CommandGroup, readonly [heading: string, text?: 
   geo: ["Geospatial"],
   json: [
     "JSON",
-    "See also [paths](json.md#paths), [limits](json.md#limits) and [compatibility](json.md#compatibility).",
+    "See also [paths](json.md#paths), [limits](limits.md#json) and [compatibility](json.md#compatibility).",
   ],
   bf: ["Bloom filters", sketchText],
   cf: ["Cuckoo filters", sketchText],
@@ -42,7 +42,7 @@ const sections: Readonly<Record<CommandGroup, readonly [heading: string, text?: 
   tdigest: ["t-digests", sketchText],
   timeseries: [
     "Time series",
-    "See also [limits](time-series.md#limits) and the [differences from RedisTimeSeries](time-series.md#compatibility).",
+    "See also [limits](limits.md#time-series) and the [differences from RedisTimeSeries](time-series.md#compatibility).",
   ],
   search: ["Search", searchText],
   suggestion: [
@@ -58,7 +58,7 @@ const sections: Readonly<Record<CommandGroup, readonly [heading: string, text?: 
   connection: ["Connections"],
   server: [
     "Server",
-    "[Change feeds](change-feeds.md#commands) has the replies, errors and permissions of `CHANGEFEED`.",
+    "[Change feeds](change-feeds.md#commands) has the replies and permissions of `CHANGEFEED`.",
   ],
   cluster: [
     "Cluster",
@@ -68,7 +68,7 @@ const sections: Readonly<Record<CommandGroup, readonly [heading: string, text?: 
     "Sentinel",
     "Every node [answers as a Sentinel](clients.md#sentinel-clients), except in `standalone` mode.",
   ],
-  raft: ["Raft", "[Raft commands](raft-commands.md) has their replies, errors and permissions."],
+  raft: ["Raft", "[Raft commands](raft-commands.md) has their replies and permissions."],
 };
 
 /** Commands that are not logged themselves, but for which a node may log entries of its own. No declared fact tells that. */

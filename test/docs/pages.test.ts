@@ -6,7 +6,12 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { differencesTable } from "../differential/comparison/expected-differences.ts";
 import { changesTable } from "../releases/changed-results.ts";
+import { sourceFiles } from "../tidy/source-text.ts";
 import { commandTables, internalCommandList } from "./command-reference.ts";
+import { errorTables } from "./error-table.ts";
+import { findingTables } from "./finding-table.ts";
+import { infoTables } from "./info-table.ts";
+import { alertTable, metricTables } from "./metric-table.ts";
 import { readPages, root } from "./pages.ts";
 import { inapplicableTable, optionTable } from "./option-table.ts";
 
@@ -21,6 +26,21 @@ test("links lead to files and headings that are there", () => {
       .map((link) => `${path}: ${link}`),
   );
   expect(broken).toEqual([]);
+});
+
+test("the pages that the source, the tests and the deployment files name are there", () => {
+  const others = ["docs/deploy/**/*", "src/**/*.{html,css,sh}", "package.json"].flatMap((pattern) =>
+    Array.from(new Bun.Glob(pattern).scanSync(root)),
+  );
+  const files = [
+    ...sourceFiles("src", "test", "build.ts"),
+    ...others.map((path) => ({ path, text: readFileSync(join(root, path), "utf8") })),
+  ];
+  const links = files.flatMap(({ path, text }) =>
+    [...text.matchAll(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g)].map(([link]) => ({ path, link })),
+  );
+  expect(links.map(({ path }) => path)).toContain("docs/deploy/vlot.service");
+  expect(links.filter(({ link }) => !leadsSomewhere("README.md", link))).toEqual([]);
 });
 
 function leadsSomewhere(from: string, link: string): boolean {
@@ -61,6 +81,11 @@ test.each([
   ["docs/reference/upgrades.md", "changes-15", () => changesTable(15)],
   ["docs/reference/upgrades.md", "changes-14", () => changesTable(14)],
   ["docs/reference/raft-commands.md", "internal", internalCommandList],
+  ["docs/reference/info.md", "fields", infoTables],
+  ["docs/reference/metrics.md", "metrics", metricTables],
+  ["docs/reference/metrics.md", "alerts", alertTable],
+  ["docs/reference/errors.md", "errors", errorTables],
+  ["docs/reference/doctor.md", "findings", findingTables],
 ])("%s holds the table of %s", (path, name, table) => {
   const text = readFileSync(join(root, path), "utf8");
   const from = text.indexOf("\n", text.indexOf(`<!-- ${name}: generated`)) + 1;

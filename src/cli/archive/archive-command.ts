@@ -52,7 +52,7 @@ const actions: ReadonlyMap<string, Action> = new Map([
   ["prune", { flags: ["archive-retention", "dry-run", "yes"], run: prune }],
 ]);
 
-/** The exit status is one of the table in docs/reference/membership.md. */
+/** The exit status is one of the table in docs/reference/cli.md#exit-statuses. */
 export async function archive(args: readonly string[], env: Environment): Promise<number> {
   if (args.includes("--help")) return printUsage(usage);
   const [name = "", ...rest] = args;

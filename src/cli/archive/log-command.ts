@@ -41,7 +41,7 @@ interface Period {
   readonly fromIndex: number;
 }
 
-/** The exit status is one of the table in docs/reference/membership.md. */
+/** The exit status is one of the table in docs/reference/cli.md#exit-statuses. */
 export async function log(args: readonly string[], env: Environment): Promise<number> {
   const known = [
     "since",

@@ -38,7 +38,7 @@ ${connectionUsage}`;
 
 const partialEnd = ".partial";
 
-/** Makes the backup; the exit status is one of the table in docs/reference/membership.md. */
+/** Makes the backup; the exit status is one of the table in docs/reference/cli.md#exit-statuses. */
 export async function backup(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags } = subcommandFlags(
     "backup",

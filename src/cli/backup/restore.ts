@@ -64,7 +64,7 @@ const ownFlags = [
   ...keyFlags,
 ];
 
-/** Restores; the exit status is one of the table in docs/reference/membership.md. */
+/** Restores; the exit status is one of the table in docs/reference/cli.md#exit-statuses. */
 export async function restore(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags, config } = foundingArguments("restore", args, env, ownFlags);
   if (flags.has("help")) return printUsage(usage);

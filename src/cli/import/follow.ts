@@ -61,7 +61,7 @@ export function isLiveImport(args: readonly string[]): boolean {
   return args.some((arg) => /^--follow(=|$)/.test(arg));
 }
 
-/** Follows; the exit status is one of the table in docs/reference/membership.md. */
+/** Follows; the exit status is one of the table in docs/reference/cli.md#exit-statuses. */
 export async function runLiveImport(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags } = subcommandFlags("import --follow", args, known, 1);
   if (flags.has("help")) return printUsage(usage);

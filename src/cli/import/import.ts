@@ -49,7 +49,7 @@ const advice: Partial<Record<RdbErrorCode, string>> = {
   WRONG_CHECKSUM: "--skip-damaged ignores the checksum",
 };
 
-/** Imports; the exit status is one of the table in docs/reference/membership.md. */
+/** Imports; the exit status is one of the table in docs/reference/cli.md#exit-statuses. */
 export async function importData(args: readonly string[], env: Environment): Promise<number> {
   if (isLiveImport(args)) return runLiveImport(args, env);
   const own = [

@@ -1,4 +1,4 @@
-// The limits of an aggregation, and what it has used of them. docs/reference/search.md has the table.
+// The limits of an aggregation, and what it has used of them. docs/reference/limits.md#search has the table.
 
 import type { Budget } from "../../base/budget.ts";
 import type { Random } from "../../base/random.ts";

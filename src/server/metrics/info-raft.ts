@@ -4,7 +4,7 @@
 import { featureLevel, vlotCommit, vlotVersion } from "../../base/version.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { PeerStatus, RaftStatus } from "../../node/status.ts";
-import { type Field, renderSections, type Section } from "./info-section.ts";
+import { type Field, type PrintedSection, renderSections, type Section } from "./info-section.ts";
 
 /** The sections, each making its fields from a status of the moment. */
 export function raftSections(status: () => RaftStatus): readonly Section[] {
@@ -40,11 +40,9 @@ export function raftInfoText(status: RaftStatus): string {
   ]);
 }
 
-function unprefixedSection(title: string, fields: readonly Field[]): Section {
+function unprefixedSection(title: string, fields: readonly Field[]): PrintedSection {
   return {
-    name: title,
     title,
-    level: "all",
     fields: () => fields.map(([name, value]) => [name.slice("raft_".length), value]),
   };
 }

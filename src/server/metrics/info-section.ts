@@ -1,7 +1,9 @@
 // How INFO's text is made: sections of fields, chosen by name.
 
+import type { FieldName } from "./described-fields.ts";
+
 /** One line: `name:value`. */
-export type Field = readonly [name: string, value: string | number];
+export type Field = readonly [name: FieldName, value: string | number];
 
 export interface Section {
   /** Lower case. */
@@ -28,12 +30,18 @@ export function selectSections(sections: readonly Section[], names: readonly str
   );
 }
 
+/** A section whose fields may have any names. */
+export interface PrintedSection {
+  readonly title: string;
+  fields(): readonly (readonly [name: string, value: string | number])[] | null;
+}
+
 /** The text of `sections`, separated by empty lines. */
-export function renderSections(sections: readonly Section[]): string {
+export function renderSections(sections: readonly PrintedSection[]): string {
   return sections.flatMap(renderSection).join("\r\n");
 }
 
-function renderSection(section: Section): string | [] {
+function renderSection(section: PrintedSection): string | [] {
   const fields = section.fields();
   if (fields === null) return [];
   let text = `# ${section.title}\r\n`;

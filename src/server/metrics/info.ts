@@ -452,7 +452,7 @@ function machine({
   disk,
   memoryLimitBytes,
 }: MachineFigures): readonly Field[] {
-  const known = (name: string, value: number | null): readonly Field[] =>
+  const known = (name: Field[0], value: number | null): readonly Field[] =>
     value === null ? [] : [[name, value]];
   return [
     ["machine_processors", processors],

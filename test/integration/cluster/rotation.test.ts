@@ -22,15 +22,15 @@ import { VlotProcess } from "../../support/vlot-process.ts";
 
 const names = ["node1", "node2", "node3"];
 
-/** Each machine is a folder and a port. Without -h, redis-cli gets the operator's usual connection flags. */
+/** Each machine is a folder and a port. Without --tls, `vlot cli` gets the operator's usual connection flags. */
 const machines = `
-  vlot() { "$EXECUTABLE" "$@"; }
-  scp() { cp "$1" "\${2%%:*}-etc/\${2##*/}"; }
-  redis-cli() {
-    [ "$1" = -h ] || set -- -h node1 --tls --cacert new/ca.crt --cert new/client.crt --key new/client.key "$@"
-    port=port_$2; shift 2
-    command redis-cli -p "\${!port}" "$@"
-  }`;
+  vlot() {
+    [ "$1" = cli ] || { "$EXECUTABLE" "$@"; return; }
+    host=$2 port=port_$2; shift 2
+    [ "$1" = --tls ] || set -- --tls --cacert new/ca.crt --cert new/client.crt --key new/client.key "$@"
+    "$EXECUTABLE" cli "127.0.0.1:\${!port}" --sni "$host" "$@"
+  }
+  scp() { cp "$1" "\${2%%:*}-etc/\${2##*/}"; }`;
 
 /** The code blocks under a heading of docs/reference/security.md. */
 function blocksOf(heading: string): string[] {

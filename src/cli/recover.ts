@@ -198,6 +198,6 @@ function tellOutcome({ clusterId, nodeId, address }: Identity, keys: number, kep
     `Bootstrapped cluster ${clusterId}, with node ${nodeId} at ${formatAddress(address)} and ${counted(keys, "key", "keys")}.`,
   );
   console.log(
-    `The old files are in ${keptAt}. Start the node as before; join other nodes to it with empty directories.`,
+    `The old files are in ${keptAt}. Start the node as before; join other nodes to it with empty directories; then restart the gateways, which stay with the old cluster while they reach one of its members.`,
   );
 }

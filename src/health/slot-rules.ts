@@ -84,7 +84,7 @@ export function missingShards(nodes: readonly NodeView[], shardCount: number): r
       severity: "risk",
       text: `${node.address} runs with processes ${node.processes}, but its cluster has ${shardCount === 1 ? "only one shard" : `only ${shardCount} shards`}.`,
       advice:
-        "Shards connect within seconds of electing their leaders. If this persists, see the log of the first shard's leader, and check that all machines have the same processes and passwords. With requirepass, the shards need a cluster-password, even on one machine.",
+        "Shards connect within seconds of electing their leaders. If this persists, see the log of the first shard's leader, and check that all machines have the same processes and passwords. With requirepass, the shards need a cluster-token or a cluster-password, even on one machine.",
       command: `vlot status ${node.address}`,
     },
   ];

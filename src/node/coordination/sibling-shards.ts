@@ -312,8 +312,8 @@ function lastingFailureIn(answer: RemoteAnswer): string | null {
   if (error.startsWith("DENIED ")) return error;
   if (!/^(NOAUTH|WRONGPASS|NOPERM) /.test(error)) return null;
   return (
-    `${error.replace(/\.$/, "")}. Nodes log in to each other with cluster-password, not with requirepass. ` +
-    "Restart vlot with --cluster-password <password>, the same on all machines."
+    `${error.replace(/\.$/, "")}. Nodes log in to each other with cluster-token or cluster-password, not with requirepass. ` +
+    "Restart vlot with --cluster-password <password>, or with the output of vlot token in VLOT_CLUSTER_TOKEN, the same on all machines."
   );
 }
 

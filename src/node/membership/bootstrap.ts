@@ -27,6 +27,9 @@ import type { RemoteAnswer } from "../requests/resp-client.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import { callTimeoutMsOf } from "./call-timeouts.ts";
 
+const lostBootstrapNodeAdvice =
+  "If the node that got the votes is lost for good and no cluster exists, stop the other nodes, delete the file promise in their directories, and start them again";
+
 export interface BootstrapOptions {
   readonly config: Config;
   readonly network: Network;
@@ -160,7 +163,7 @@ export class Bootstrap {
       .map(({ address }) => address);
     if (!this.promise(self.address, gaveWay)) {
       return this.#wait(
-        `this node gave its bootstrap vote to ${self.promisedTo}, which may have created a cluster`,
+        `this node gave its bootstrap vote to ${self.promisedTo}, which may have created a cluster. ${lostBootstrapNodeAdvice}`,
       );
     }
     const addresses = others.map(({ address }) => address);
@@ -197,7 +200,8 @@ export class Bootstrap {
     const offsetsMs: number[] = [];
     const settle = (): void => {
       if (this.#stopped || open > 0) return;
-      if (refused) this.#wait("not all nodes gave this node their bootstrap vote");
+      if (refused)
+        this.#wait(`not all nodes gave this node their bootstrap vote. ${lostBootstrapNodeAdvice}`);
       // It may have given way itself while it asked.
       else if (this.#options.self().promisedTo !== founder) this.#again();
       else this.#options.found(offsetsMs);

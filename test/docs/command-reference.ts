@@ -136,13 +136,14 @@ function rowOf(
   const { title, command } = listed;
   const [parent = ""] = title.split(" ");
   const description = [command.summary.replace(/[|<*]/g, "\\$&")];
-  const own = differences.filter(({ titles }) => titles.includes(title)).map(({ text }) => text);
-  if (own.length > 0) description.push(`**Differs:** ${own.join(" ")}`);
+  const links = new Set(differences.filter(({ titles }) => titles.includes(title)).map(({ link }) => link));
+  const marks = Array.from(links, (link, at) => `[${at === 0 ? "**Differs**" : "also here"}](${link})`);
+  if (marks.length > 0) description.push(`${marks.join(", ")}.`);
   if (onShards.includes(title) || (onShards.includes(parent) && !title.endsWith(" HELP")))
     description.push("[On several shards](cross-shard.md#commands-without-keys).");
   const syntax = syntaxOf(title, command.arguments).replaceAll("|", "\\|");
   const level = command.level ?? table.find(parent)?.level ?? "";
-  return `| \`${syntax}\` | ${description.join("<br>")} | ${loggingOf(listed)} | ${level} |`;
+  return `| \`${syntax}\` | ${description.join(" ")} | ${loggingOf(listed)} | ${level} |`;
 }
 
 function loggingOf({ title, command }: ListedCommand): string {

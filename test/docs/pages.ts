@@ -40,7 +40,7 @@ function readPage(path: string): Page {
   return { path, text, blocks, prose, anchors: new Set(headings) };
 }
 
-function anchorOf(heading: string): string {
+export function anchorOf(heading: string): string {
   return heading
     .toLowerCase()
     .replace(/[^\p{L}\p{N} _-]/gu, "")

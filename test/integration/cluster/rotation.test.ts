@@ -8,7 +8,6 @@ import { vlotExecutable } from "../../support/executable.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { long } from "../../support/long-tests.ts";
 import { Openssl, opensslPath } from "../../support/openssl.ts";
-import { redisCliPath } from "../../support/redis-cli.ts";
 import {
   type ClientTls,
   isUnanswered,
@@ -97,7 +96,7 @@ class Site {
       ...ports,
       nodes: nodes.join(" "),
       EXECUTABLE: vlotExecutable(),
-      REDISCLI_AUTH: password,
+      VLOT_REQUIREPASS: password,
     };
     const command = ["bash", "-c", `exec 2>&1; set -e; ${machines}\n${block ?? "echo no such block"}`];
     return await this.#place.adopt(Bun.spawn(command, { cwd: this.#place.folder, env })).stdout.text();
@@ -177,7 +176,7 @@ async function rotatePasswords(site: Site, load: CounterLoad): Promise<void> {
   expect(await accepted("default", "old-secret")).toEqual(none);
 }
 
-describe.skipIf(redisCliPath === null || opensslPath === null)("on three nodes under load", () => {
+describe.skipIf(opensslPath === null)("on three nodes under load", () => {
   long(scenario)(
     "a renewal without clientAuth is refused, and the CA and passwords are rotated",
     async (place) => {

@@ -1,4 +1,4 @@
-# Three nodes on one machine, for development and tests: docs/install.md says how to start them.
+# Three nodes on one machine, for development and tests: docs/reference/deployment.md says how to start them.
 
 name: vlot
 

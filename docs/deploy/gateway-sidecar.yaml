@@ -1,4 +1,4 @@
-# An application with a vlot gateway in each pod, for a Helm release named vlot in the same namespace: see docs/kubernetes.md.
+# An application with a vlot gateway in each pod, for a Helm release named vlot in the same namespace: see docs/reference/kubernetes.md.
 # It needs Kubernetes 1.29 or later, for sidecar containers.
 
 apiVersion: apps/v1

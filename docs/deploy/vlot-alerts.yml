@@ -1,4 +1,4 @@
-# Alerts for Prometheus: docs/monitoring.md says how to use them.
+# Alerts for Prometheus: docs/reference/metrics.md says how to use them.
 
 groups:
   - name: vlot

@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains these values. Sizes are Kubernetes quantities, such as 512Mi or 2Gi.
+# docs/reference/kubernetes.md explains these values. Sizes are Kubernetes quantities, such as 512Mi or 2Gi.
 
 # Name of the StatefulSet and of the Service for clients. Empty: the release's name, with "-vlot" added unless it contains "vlot".
 fullnameOverride: ""
@@ -33,7 +33,7 @@ tier:
   memory: ""
 
 storage:
-  # Size and class cannot be changed by an upgrade. docs/memory.md says how much space the log and snapshots need.
+  # Size and class cannot be changed by an upgrade. docs/reference/memory.md says how much space the log and snapshots need.
   size: 10Gi
   className: ""
   # Volume source for TMPDIR, which backups and restores use. Empty: an emptyDir.
@@ -132,7 +132,7 @@ serviceMonitor:
   interval: 15s
   labels: {}
 
-# Other options of docs/configuration.md, such as maxmemory-policy: allkeys-lru.
+# Other options of docs/reference/options.md, such as maxmemory-policy: allkeys-lru.
 options: {}
 
 # Added to the container and the pod as they are.

@@ -149,7 +149,7 @@
 {{- end -}}
 {{- if $running -}}
   {{- if ne (hasKey $running "VLOT_TLS_PORT") .Values.tls.enabled -}}
-    {{- fail "tls.enabled differs from the running pods: a restarted pod could not reach the others. Stop all pods first, as docs/kubernetes.md describes" -}}
+    {{- fail "tls.enabled differs from the running pods: a restarted pod could not reach the others. Stop all pods first, as docs/reference/kubernetes.md describes" -}}
   {{- end -}}
   {{- $isGrowing := gt (int .Values.shards) (dig "VLOT_PROCESSES" "1" $running | int) -}}
   {{- $before := dig "VLOT_MAXMEMORY" "" $running -}}

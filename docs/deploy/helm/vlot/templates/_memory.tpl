@@ -1,4 +1,4 @@
-{{/* The memory limits of one node, in bytes, from the pod's limit. docs/memory.md has the ratios. */}}
+{{/* The memory limits of one node, in bytes, from the pod's limit. docs/reference/memory.md has the ratios. */}}
 
 {{/* A Kubernetes quantity with a unit. */}}
 {{- define "vlot.bytes" -}}

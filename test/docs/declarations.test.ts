@@ -14,11 +14,14 @@ function codeIn(...folders: string[]): string {
   return lines.filter((line) => !manualComment.test(line)).join("\n");
 }
 
+/** How the name of a field begins in the source. */
+function literalOf(name: string): string {
+  return name.includes("<") ? `\`${name.split("<")[0]}\${` : `"${name}"`;
+}
+
 // The type checker finds a field without a description.
 test("every described field of INFO is in the source, and is described once", () => {
   const code = codeIn("src/server/metrics", "src/gateway");
-  const literalOf = (name: string): string =>
-    name.includes("<") ? `\`${name.split("<")[0]}\${` : `"${name}"`;
   expect(describedFields.filter((name) => !code.includes(literalOf(name)))).toEqual([]);
   expect(describedFields.filter((name, at) => describedFields.indexOf(name) !== at)).toEqual([]);
 });

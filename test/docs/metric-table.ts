@@ -26,10 +26,9 @@ const groups = [
 function fullInfo(): string {
   const plain = describedFields.filter((name) => !name.includes("<")).map((name) => `${name}:1`);
   return [
-    ...["Server", "Archive", "Tier", "Crossshard", "Replication"].flatMap((title) => [
-      `# ${title}`,
-      ...plain,
-    ]),
+    ...["Server", "Archive", "Tier", "Crossshard", "Replication"].map(
+      (title) => `# ${title}\r\n${plain.join("\r\n")}`,
+    ),
     "slave0:ip=a,port=1,state=online,offset=1",
     ...["# Keyspace", "db0:keys=1", "# Errorstats", "errorstat_ERR:count=1"],
     ...["# Commandstats", "cmdstat_get:calls=1", "# Latencystats", "latency_percentiles_usec_get:p50=1"],

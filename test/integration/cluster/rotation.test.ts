@@ -159,7 +159,7 @@ async function rotatePasswords(site: Site, load: CounterLoad): Promise<void> {
     [true, true, true],
     [false, false, false],
   ];
-  expect(await site.run("redis-cli ACL SETUSER app on '>old-secret' '~*' +@all")).toBe("OK\n");
+  expect(await site.run("vlot cli node1 ACL SETUSER app on '>old-secret' '~*' +@all")).toBe("OK\n");
   for (const [user, adding] of [
     ["app", add],
     ["default", addToDefault],

@@ -182,6 +182,8 @@ function outOfMemory({ node, number, text }: Subject): Finding | null {
     ? "Commands that add data get OOM; reads and deletions work."
     : "Commands that add data get OOM once the leader or a majority has none left.";
   return {
+    // Manual: `is nearly full: its machine or cgroup has` Under `oom-protection`, less memory is left than a tenth of the node's size. It is `DOWN` while the leader refuses writes.
+    // Manual: `has no majority of reachable nodes with memory` The followers have no memory for more data.
     severity: refuses ? "down" : "risk",
     text: `${cause} ${consequence}`,
     advice:
@@ -254,7 +256,7 @@ function unlimitedInContainer({ node, number, text }: Subject): Finding | null {
   const limitBytes = number("machine_memory_limit_bytes");
   if (limitBytes === null || node.memoryMaxBytes !== 0 || node.tier !== null || node.isWitness) return null;
   return {
-    // Manual: `has a cgroup memory limit` The node has neither [`maxmemory`](memory.md#how-much-memory) nor a tier.
+    // Manual: `has a cgroup memory limit` The node has no [`maxmemory`](memory.md#how-much-memory), `oom-protection` or tier.
     severity: "hint",
     text: `${node.address} has a cgroup memory limit of ${bytesText(limitBytes)} (from a container or systemd, for example) but no maxmemory: the kernel will kill the node if it exceeds the limit.`,
     advice: "Set maxmemory to about half of the limit: snapshots and clients also need memory.",

@@ -42,6 +42,7 @@ export function allMetrics(): string {
   cluster.raftStatus = () => ({
     ...status,
     currentCopies: 1,
+    memory: { ...status.memory, slackBytes: 1 },
     log: { ...status.log, syncSteps: [] },
     snapshot: { ...status.snapshot, madeAtSeconds: 1 },
   });

@@ -250,6 +250,13 @@ export const vlotSections = [
       ["`yes` if this node takes no entries at all.", "raft_disk_full"],
       ["The space to free on this node.", "raft_disk_missing_bytes"],
       ["The size of the file `reserve`.", "raft_disk_reserve_bytes"],
+      ["`yes` while the option `oom-protection` limits the data on this node.", "raft_memory_protected"],
+      ["`yes` if this node's machine or cgroup has no memory for more data.", "raft_memory_nearly_full"],
+      [
+        "`yes` if this node leads, and refuses commands that add data for lack of memory.",
+        "raft_memory_refuses_growth",
+      ],
+      ["The memory that is left for more data; negative if the node lacks some.", "raft_memory_left_bytes"],
       [
         "The bytes and the entries of the log that are held in memory.",
         "raft_cache_memory_size raft_cache_entries",

@@ -16,7 +16,17 @@ export interface HelpFrame {
 }
 
 /** The short help only names the subcommands after so many. */
-const describedCount = 13;
+const describedCount = 11;
+
+/** Both helps begin with this. */
+const firstStart = [
+  "To try a cluster:   vlot demo",
+  "To run one node:    vlot --dir data --init --standalone yes",
+  "To run three nodes, make a token once with vlot token; then on each machine:",
+  "  export VLOT_CLUSTER_TOKEN=<the token> VLOT_REQUIREPASS=<a password>",
+  "  vlot --dir data --standalone yes --bootstrap-expect 3 --join m1,m2,m3",
+  "Check with vlot status, and connect any Redis client to port 6379.",
+];
 
 /** `--help` on a terminal: at most 23 lines of 80 columns, so that it fits one screen with the prompt. */
 export function shortHelpText({ version, subcommands }: HelpFrame): string {
@@ -25,16 +35,15 @@ export function shortHelpText({ version, subcommands }: HelpFrame): string {
   const nameWidth = Math.max(...rows.map(([name]) => name.length), 0);
   const lines = [
     titleOf(version),
-    "Usage: vlot [redis.conf] [--option value ...], or vlot <subcommand> ...",
     "",
+    ...firstStart,
+    "",
+    "Usage: vlot [redis.conf] [--option value ...], or vlot <subcommand> ...",
     ...rows.map(([name, summary]) => `  ${name.padEnd(nameWidth)}  ${summary}`),
     `  and ${all
       .slice(describedCount)
       .map(([name]) => name)
       .join(", ")}`,
-    "",
-    "To run one node for an application:",
-    "  vlot --dir data --init --standalone yes",
     "vlot help options lists all options, and vlot help <subcommand> its flags.",
   ];
   return `${lines.join("\n")}\n`;
@@ -49,6 +58,8 @@ export function helpText(frame: HelpFrame, width = widthDefault): string {
   const usageWidth = Math.max(...frame.subcommands.map(([usage]) => usage.length), 0);
   const lines = [
     titleOf(frame.version),
+    "",
+    ...firstStart,
     "",
     "Usage: vlot [redis.conf | -] [--option value ...]",
     ...frame.subcommands.map(([usage, summary]) => `       vlot ${usage.padEnd(usageWidth)}   ${summary}`),

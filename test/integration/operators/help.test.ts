@@ -17,6 +17,9 @@ scenario("--help fits one screen on a terminal, and lists every option in a pipe
   // The prompt takes the 24th line.
   expect(lines.length).toBeLessThanOrEqual(23);
   expect(lines.filter(({ length }) => length > 80)).toEqual([]);
+  const opening = lines.slice(0, 8).join("\n");
+  expect(opening).toMatch(/vlot demo.*--init.*vlot token.*--bootstrap-expect 3/s);
+  expect(full).toStartWith(opening);
   const subcommands = [...full.matchAll(/^ {7}vlot (\w+) /gm)].map(([, name]) => name);
   expect(subcommands).toContain("restore");
   expect(subcommands.filter((name) => !new RegExp(`^  (and .*)?\\b${name}\\b`, "m").test(short))).toEqual([]);

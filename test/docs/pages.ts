@@ -31,13 +31,24 @@ export function readPages(): readonly Page[] {
 
 function readPage(path: string): Page {
   const text = readFileSync(join(root, path), "utf8");
-  const blocks = [...text.matchAll(fenced)].map(([, language = "", code = ""]) => ({
-    language,
-    lines: code.trimEnd().split("\n"),
-  }));
+  const blocks = blocksIn(text);
   const prose = text.replace(fenced, "");
   const headings = [...prose.matchAll(/^#+ (.+)$/gm)].map(([, heading = ""]) => anchorOf(heading));
   return { path, text, blocks, prose, anchors: new Set(headings) };
+}
+
+function blocksIn(text: string): readonly CodeBlock[] {
+  return [...text.matchAll(fenced)].map(([, language = "", code = ""]) => ({
+    language,
+    lines: code.trimEnd().split("\n"),
+  }));
+}
+
+/** The code blocks under each heading of a page, and under its title. */
+export function sectionsOf({ text }: Page): readonly { anchor: string; blocks: readonly CodeBlock[] }[] {
+  return text
+    .split(/^(?=##+ )/m)
+    .map((part) => ({ anchor: anchorOf(/^#+ (.+)/.exec(part)?.[1] ?? ""), blocks: blocksIn(part) }));
 }
 
 export function anchorOf(heading: string): string {

@@ -1,14 +1,14 @@
 // Runs the examples of README.md and docs/ on a cluster of three, in the order in which they stand on their page, and compares what they
-// print. Ids, hashes and ports are other ones each time; a line `...` stands for any lines.
+// print. The ports are other ones each time. guide/guide.test.ts runs the examples for several machines.
 
 import { expect, test } from "bun:test";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { asOnTerminal, type Example, examplesIn, isRepeatable, requireShown } from "../docs/examples.ts";
 import { type Page, readPages } from "../docs/pages.ts";
 import { Cluster } from "../support/cluster.ts";
 import { vlotExecutable } from "../support/executable.ts";
 import { freePorts } from "../support/free-ports.ts";
-import { long } from "../support/long-tests.ts";
 import { redisCliPath } from "../support/redis-cli.ts";
 import { type Place, scenario } from "../support/scenario.ts";
 import { until } from "../support/until.ts";
@@ -16,12 +16,9 @@ import { until } from "../support/until.ts";
 /** Ports in the examples: three nodes and a gateway. */
 const shownPorts = [6379, 6380, 6381, 6378];
 
-interface Example {
-  readonly command: string;
-  readonly printed: readonly string[];
-}
-
-const pages = readPages().filter(({ blocks }) => blocks.some(({ language }) => language === "console"));
+const pages = readPages().filter(
+  (page) => examplesOf(page).length > 0 && !/^docs\/guide\/(?!try\.md)/.test(page.path),
+);
 
 if (redisCliPath === null) {
   test("redis-cli is not on the PATH: the examples cannot be run", () => {
@@ -29,11 +26,11 @@ if (redisCliPath === null) {
   });
 } else {
   for (const page of pages) {
-    // The tutorial restarts nodes and waits for the archive, which takes half a minute.
-    const define = page.path === "docs/tutorial.md" ? long(scenario) : scenario;
-    define(`the examples of ${page.path} do what they say`, async (place) => {
+    scenario(`the examples of ${page.path} do what they say`, async (place) => {
       const startsNodes = examplesOf(page).some(({ command }) => command.endsWith("&"));
-      const ports = startsNodes ? freePorts(3) : (await Cluster.form(place, 3)).ports;
+      const ports = startsNodes
+        ? freePorts(3).toSorted((a, b) => a - b)
+        : (await Cluster.form(place, 3)).ports;
       const shell = new Shell(place, [...ports, ...freePorts(1)]);
       for (const example of examplesOf(page)) await shell.check(example);
     });
@@ -41,12 +38,7 @@ if (redisCliPath === null) {
 }
 
 function examplesOf({ blocks }: Page): readonly Example[] {
-  const lines = blocks.filter(({ language }) => language === "console").flatMap((block) => block.lines);
-  const starts = lines.flatMap((line, at) => (line.startsWith("$ ") ? [at] : []));
-  return starts.map((from, at) => ({
-    command: (lines[from] ?? "").slice(2),
-    printed: lines.slice(from + 1, starts[at + 1]),
-  }));
+  return blocks.filter(({ language }) => language === "console").flatMap(examplesIn);
 }
 
 class Shell {
@@ -62,29 +54,24 @@ class Shell {
     symlinkSync(vlotExecutable(), join(this.#programs, "vlot"));
   }
 
-  async check({ command, printed }: Example): Promise<void> {
-    // As on a terminal.
-    const typed = this.#withPorts(command).replace(/^redis-cli /, "redis-cli --no-raw ");
-    const isBackground = typed.endsWith("&");
-    const child = this.#place.adopt(
-      Bun.spawn(["sh", "-c", isBackground ? `exec ${typed.slice(0, -1)}` : typed], {
-        cwd: this.#place.folder,
-        env: {
-          ...process.env,
-          PATH: `${this.#programs}:${dirname(redisCliPath ?? "")}:${process.env["PATH"]}`,
-        },
-        stdin: "ignore",
-        stdout: isBackground ? "ignore" : "pipe",
-        stderr: isBackground ? "ignore" : "pipe",
-      }),
-    );
-    // A client in the background has no such flag.
-    const port = /--port (\d+)/.exec(typed)?.[1];
-    if (isBackground) return port === undefined ? undefined : this.#answers(Number(port));
-    const output = child.stdout instanceof ReadableStream ? await new Response(child.stdout).text() : "";
-    const expected = this.#withPorts(printed.join("\n"));
-    expect(`$ ${typed}\n${output.trim()}`).toMatch(patternOf(`$ ${typed}\n${expected}`));
-    expect(await child.exited).toBe(0);
+  async check({ command, shown }: Example): Promise<void> {
+    const example = { command: this.#withPorts(command), shown: shown.map((line) => this.#withPorts(line)) };
+    const typed = asOnTerminal(example.command);
+    if (typed.endsWith("&")) {
+      this.#start(`exec ${typed.slice(0, -1)} >/dev/null`);
+      return this.#answers(Number(/--port (\d+)/.exec(typed)![1]));
+    }
+    const attempt = async (): Promise<void> => {
+      const child = this.#start(typed);
+      requireShown(example, await child.stdout.text(), await child.exited);
+    };
+    await (isRepeatable(example) ? until(`the output of ${typed}`, attempt) : attempt());
+  }
+
+  #start(line: string): Bun.Subprocess<"ignore", "pipe", "ignore"> {
+    const PATH = `${this.#programs}:${dirname(redisCliPath ?? "")}:${process.env["PATH"]}`;
+    const options = { cwd: this.#place.folder, env: { ...process.env, PATH } };
+    return this.#place.adopt(Bun.spawn(["sh", "-c", line], { ...options, stderr: "ignore" }));
   }
 
   #answers(port: number): Promise<void> {
@@ -100,14 +87,4 @@ class Shell {
       text,
     );
   }
-}
-
-/** What is drawn anew each time may be any of its kind. */
-function patternOf(text: string): RegExp {
-  const literal = text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
-  const loose = literal
-    .replace(/\b[0-9a-f]{32}\b/g, "[0-9a-f]{32}")
-    .replace(/\b\d{7,}\b/g, "\\d+")
-    .replace(/(^|\n)\\\.\\\.\\\.(?=\n|$)/g, "$1[\\s\\S]*");
-  return new RegExp(`^${loose}$`);
 }

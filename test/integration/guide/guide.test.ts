@@ -1,0 +1,174 @@
+// Runs the commands of docs/guide on machines of its own, from a release, and compares what they print. ../docs.test.ts runs try.md.
+
+import { afterAll, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { readPages, root } from "../../docs/pages.ts";
+import { type ChartValues, helmPath, renderChart, statefulSetIn } from "../../support/helm.ts";
+import { lanScenario } from "../../support/lan.ts";
+import { long } from "../../support/long-tests.ts";
+import { minioPath } from "../../support/s3-server.ts";
+import type { Place } from "../../support/scenario.ts";
+import { newToken } from "../../support/tokens.ts";
+import { until } from "../../support/until.ts";
+import { guideSections, Reader } from "./reader.ts";
+import { sharedExecutable, Site } from "./site.ts";
+
+/** A section of the guide, or what happens between two. */
+type Step = string | ((site: Site, reader: Reader, place: Place) => Promise<unknown>);
+
+interface Story {
+  readonly title: string;
+  readonly steps: readonly Step[];
+  /** The path of another program that it needs; null if that is missing. */
+  readonly needs?: string | null;
+}
+
+const stories: readonly Story[] = [
+  {
+    title: "a cluster takes over from a Redis, has faults, and grows",
+    needs: Bun.which("redis-server"),
+    steps: [
+      "three-machines#start-the-cluster",
+      "connect#set-up-a-gateway",
+      "connect#give-the-application-its-own-user",
+      startOldRedis,
+      "move-from-redis#copy-and-switch",
+      "move-from-redis#undo",
+      "sizing#measure-your-data",
+      "sizing#when-the-data-outgrow-the-machines",
+      "monitoring#ask-the-cluster",
+      on(["m1"], "vlot cli m1 FLUSHALL"),
+      "backups#without-an-archive",
+      on(["m2", "m3"], "systemctl stop vlot"),
+      "troubleshooting#commands-wait-or-get-loading",
+      async (site) => (await site.machine("m3")).powerOff(),
+      "grow#replace-a-dead-machine",
+      "grow#add-machines",
+      "grow#add-shards",
+      on(["app"], "[ $(vlot cli redis://shop:shop-secret@127.0.0.1 DBSIZE) = 10001 ]"),
+    ],
+  },
+  {
+    title: "a cluster is archived, upgraded and restored",
+    needs: minioPath,
+    steps: [
+      startObjectStore,
+      "three-machines#start-the-cluster",
+      "connect#set-up-a-gateway",
+      "backups#turn-on-the-archive",
+      on(["m1"], "vlot cli m1 FLUSHALL"),
+      "backups#undo-a-flushall",
+      "backups#take-a-backup",
+      "upgrade#upgrade-the-cluster",
+      "upgrade#change-an-option",
+      "monitoring#turn-on-the-console-and-the-metrics",
+      "upgrade#restart-by-hand",
+      "backups#restore-a-lost-cluster",
+      (site) =>
+        untilRuns(site, "app", "[ $(vlot cli redis://:secret@127.0.0.1 HGET order:1 item) = kettle ]"),
+    ],
+  },
+  {
+    title: "machines from cloud-init form a cluster, and their disks fill",
+    steps: [
+      on(["m1", "m2", "m3"], "mkdir /var/lib/vlot && mount -t tmpfs -o size=48m tmpfs /var/lib/vlot"),
+      runUserData,
+      "three-machines#with-cloud-init",
+      fillDisks,
+      "troubleshooting#writes-get-misconf-the-disk-is-full",
+    ],
+  },
+  {
+    title: "a single machine is uninstalled, and becomes one of two beside a witness",
+    steps: ["install#a-single-machine", "install#uninstall", "two-machines#start-the-cluster"],
+  },
+];
+
+test("the stories have every section of the guide that has commands", () => {
+  const followed = stories.flatMap(({ steps }) => steps.filter((step) => typeof step === "string"));
+  expect(new Set(followed)).toEqual(new Set(guideSections.keys()));
+});
+
+for (const { title, steps, needs } of stories) {
+  long(needs === null ? leaveOut : lanScenario)(`the guide: ${title}`, async (place: Place) => {
+    const site = await Site.make(place);
+    const reader = new Reader(place, site);
+    reader.values.set("vlot_cluster_...", newToken()).set("linux-x64", `linux-${process.arch}`);
+    await serveRelease(site);
+    for (const step of steps)
+      await (typeof step === "string" ? reader.follow(step) : step(site, reader, place));
+  });
+}
+
+long(test.skipIf(helmPath === null))("the guide: the chart takes its values", () => {
+  const values = Bun.YAML.parse(blockOf("kubernetes", "# In a checkout: values.yaml")) as ChartValues;
+  const [{ env }] = statefulSetIn(renderChart(values)).spec.template.spec.containers;
+  expect(env).toContainEqual({ name: "VLOT_MAXMEMORY", value: String(2 * 2 ** 30) });
+});
+
+function blockOf(page: string, firstLine: string): string {
+  const { blocks } = readPages().find(({ path }) => path === `docs/guide/${page}.md`)!;
+  return blocks.find(({ lines }) => lines[0] === firstLine)!.lines.join("\n");
+}
+
+function leaveOut(title: string): void {
+  console.log(`LEFT OUT, it needs redis-server or MINIO_SERVER: ${title}`);
+}
+
+let release: string | null = null;
+afterAll(() => release === null || rmSync(release, { recursive: true }));
+
+/** The release's executable is a script that starts the real one, which saves seconds for each machine. release.test.ts installs a whole one. */
+async function serveRelease(site: Site): Promise<void> {
+  if (release === null) {
+    release = mkdtempSync(join(tmpdir(), "vlot-release-"));
+    const program = join(release, "program");
+    writeFileSync(program, `#!/bin/sh\nexec ${sharedExecutable} "$@"\n`, { mode: 0o755 });
+    const flags = ["--release", "--target", `linux-${process.arch}`, "--program", program];
+    const command = [process.execPath, join(root, "build.ts"), ...flags, "--level", "0"];
+    const build = Bun.spawn([...command, "--output", join(release, "vlot")], { stdout: "ignore" });
+    expect(await build.exited).toBe(0);
+  }
+  const serve = `Bun.serve({ port: 80, fetch: ({ url }) => new Response(Bun.file("${release}" + new URL(url).pathname)) })`;
+  (await site.machine("files")).start(`${process.execPath} -e '${serve}'`);
+  await untilRuns(site, "files", "curl -fsS http://files.example/vlot/SHA256SUMS");
+}
+
+function on(names: readonly string[], line: string): (site: Site) => Promise<unknown> {
+  return (site) => Promise.all(names.map(async (name) => (await site.machine(name)).run(line)));
+}
+
+function untilRuns(site: Site, name: string, line: string): Promise<unknown> {
+  return until(line, () => on([name], line)(site));
+}
+
+async function startOldRedis(site: Site): Promise<void> {
+  const options = "--requirepass old-secret --save '' --repl-diskless-sync-delay 0";
+  (await site.machine("old")).start(`${Bun.which("redis-server")} ${options}`);
+  const script = "for n = 1, 10000 do redis.call('HSET', 'order:' .. n, 'item', 'kettle') end";
+  await untilRuns(site, "m1", `vlot cli redis://:old-secret@old --token '' EVAL "${script}" 0`);
+}
+
+async function startObjectStore(site: Site, reader: Reader, place: Place): Promise<void> {
+  const directory = join(place.folder, "objects");
+  mkdirSync(join(directory, "backups"), { recursive: true });
+  const login = "MINIO_ROOT_USER=your-key-id MINIO_ROOT_PASSWORD=your-secret-key";
+  const settings = "MINIO_UPDATE=off MINIO_BROWSER=off MINIO_CALLHOME_ENABLE=off MINIO_CI_CD=on";
+  (await site.machine("files")).start(`${login} ${settings} ${minioPath} server --quiet ${directory}`);
+  reader.values.set("s3.example", "s3.example:9000");
+  await untilRuns(site, "files", "curl -fsS http://s3.example:9000/minio/health/ready");
+}
+
+/** Runs the commands of the user data as cloud-init does, in one script. */
+async function runUserData(site: Site, reader: Reader): Promise<void> {
+  const { runcmd } = Bun.YAML.parse(blockOf("three-machines", "#cloud-config")) as { runcmd: string[] };
+  await on(["m1", "m2", "m3"], reader.typed(runcmd.join("\n")))(site);
+}
+
+async function fillDisks(site: Site): Promise<void> {
+  const push = "head -c 500000 /dev/urandom | vlot cli m1 -x RPUSH old-reports";
+  const output = await (await site.machine("m1")).run(`while ${push}; do :; done`);
+  expect(output).toContain("MISCONF");
+}

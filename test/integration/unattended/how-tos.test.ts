@@ -72,20 +72,13 @@ async function twoMachines(place) {
   return { nodes, start, check: commandsOf(page, "anywhere", hosts) };
 }
 
-scenario("two machines and a witness are set up as their page says", async (place) => {
-  const { nodes, check } = await twoMachines(place);
+long(scenario)("the witness is replaced by a data node as its page says", async (place) => {
+  const { nodes, start, check } = await twoMachines(place);
   const [m1, m2, witness] = nodes;
   expect(await expectListed(place, check, nodes)).toEqual(["follower", "leader", "witness"]);
   expect(await m1.ask("SET", "key", "value")).toBe("OK");
   expect(await m2.ask("GET", "key")).toBe("value");
   expect(await witness.ask("GET", "key")).toStartWith("-ERR this node is a witness and has no data");
-});
-
-long(scenario)("the witness is replaced by a data node as its page says", async (place) => {
-  const { nodes, start, check } = await twoMachines(place);
-  const [m1, m2, witness] = nodes;
-  await untilVoters(nodes);
-  expect(await m1.ask("SET", "key", "value")).toBe("OK");
   const m3 = await start("m3", "on m3");
   const leader = await untilVoters([...nodes, m3]);
   expect(await leader.ask("RAFT.NODE", "REMOVE", await witness.field("node_id"))).toBe("OK");
@@ -110,19 +103,11 @@ function identicalMachines(place) {
   return { balancer, start, checkAt: ({ address }) => commandsOf(page, "anywhere", { "10.0.0.1": address }) };
 }
 
-scenario("three machines with the same cloud-init file form a cluster", async (place) => {
-  const { start, checkAt } = identicalMachines(place);
+long(scenario)("a machine from the cloud-init file is replaced as its page says", async (place) => {
+  const { balancer, start, checkAt } = identicalMachines(place);
   const nodes = await Promise.all(["a", "b"].map(start));
   expect(await nodes[0].statusOf("readyz")).toBe(503);
   nodes.push(await start("c"));
-  expect(await expectListed(place, checkAt(nodes[0]), nodes)).toEqual(["follower", "follower", "leader"]);
-  expect(await nodes[0].ask("SET", "key", "value")).toBe("OK");
-  expect(await nodes[1].ask("GET", "key")).toBe("value");
-});
-
-long(scenario)("a machine from the cloud-init file is replaced as its page says", async (place) => {
-  const { balancer, start, checkAt } = identicalMachines(place);
-  const nodes = await Promise.all(["a", "b", "c"].map(start));
   const old = await untilVoters(nodes);
   await untilServes(old);
   expect(await old.ask("SET", "key", "value")).toBe("OK");

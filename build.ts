@@ -14,7 +14,16 @@
 // The npm package builds with this as well (src/vlot.sh). Bun fetches its runtime for a foreign platform from the npm registry the first time.
 
 import { createHash } from "node:crypto";
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, relative } from "node:path";
 import minimist from "minimist";
@@ -96,9 +105,9 @@ const apacheReference = "Apache License, Version 2.0: see /usr/share/common-lice
 
 /** What lintian would report as errors, and why it has to be so. */
 const lintianOverrides = `# The program is stored in a section of the executable that strip removes.
-vlot: unstripped-binary-or-object [usr/bin/vlot]
+vlot: unstripped-binary-or-object [usr/lib/vlot/bin/vlot]
 # The executable contains the Bun runtime with its libraries.
-vlot: embedded-library * [usr/bin/vlot]
+vlot: embedded-library * [usr/lib/vlot/bin/vlot]
 # It holds passwords and keys.
 vlot: non-standard-dir-perm 0750 != 0755 [etc/vlot/]
 `;
@@ -277,8 +286,8 @@ async function writeRelease(wanted: readonly Platform[], entry: string): Promise
 // An archive of `ar` with three members: the version of the format, what there is to know and to do, and the files. It neither starts nor
 // restarts a node: a new one needs its options first, and those of a cluster are restarted one after the other.
 
-/** A path that ends in a slash is a directory. */
-type PackedFile = readonly [path: string, mode: number, content: string | Uint8Array];
+/** A path that ends in a slash is a directory. The content of a symbolic link is its target. */
+type PackedFile = readonly [path: string, mode: number | "link", content: string | Uint8Array];
 
 /** Packs `executable`, and returns the package's path; says so and returns null where Debian does not have the platform. */
 function writePackage(executable: string, platform: string): string | null {
@@ -287,8 +296,7 @@ function writePackage(executable: string, platform: string): string | null {
     console.log(`skipped the package: Debian has no architecture for ${platform}`);
     return null;
   }
-  const unit = (name: string): string =>
-    source(`docs/deploy/${name}`).replaceAll("/usr/local/bin/", "/usr/bin/");
+  const unit = (name: string): string => source(`docs/deploy/${name}`).replaceAll("/usr/local/", "/usr/");
   const program = readFileSync(executable);
   const maintainer = `vlot authors <${process.env["DEBEMAIL"] ?? "maintainer@vlot.invalid"}>`;
   const date = new Date().toUTCString().replace("GMT", "+0000");
@@ -296,10 +304,11 @@ function writePackage(executable: string, platform: string): string | null {
   const files: readonly PackedFile[] = [
     ["etc/logrotate.d/vlot", 0o644, source("docs/deploy/vlot.logrotate")],
     ["etc/vlot/", 0o750, ""],
-    ["usr/bin/vlot", 0o755, program],
+    ["usr/bin/vlot", "link", "../lib/vlot/bin/vlot"],
     ["usr/lib/systemd/system/vlot.service", 0o644, unit("vlot.service")],
     ["usr/lib/systemd/system/vlot@.service", 0o644, unit("vlot@.service")],
     ["usr/lib/systemd/system/vlot-gateway.service", 0o644, unit("vlot-gateway.service")],
+    ["usr/lib/vlot/bin/vlot", 0o755, program],
     ["usr/share/doc/vlot/changelog.gz", 0o644, Bun.gzipSync(changelog, { level: 9 })],
     ["usr/share/doc/vlot/copyright", 0o644, licences().replace(apacheLicence, apacheReference)],
     ["usr/share/lintian/overrides/vlot", 0o644, lintianOverrides],
@@ -307,7 +316,7 @@ function writePackage(executable: string, platform: string): string | null {
   ];
   const data = packed(files);
   const sums = files
-    .filter(([path]) => !path.startsWith("etc/"))
+    .filter(([path, mode]) => !path.startsWith("etc/") && mode !== "link")
     .map(([path, , content]) => `${createHash("md5").update(content).digest("hex")}  ${path}\n`);
   const facts = [
     "Package: vlot",
@@ -352,7 +361,8 @@ function packed(files: readonly PackedFile[]): Uint8Array {
     process.umask(0o022);
     for (const [path, mode, content] of files) {
       mkdirSync(join(folder, dirname(path)), { recursive: true });
-      if (path.endsWith("/")) mkdirSync(join(folder, path), { mode });
+      if (mode === "link") symlinkSync(String(content), join(folder, path));
+      else if (path.endsWith("/")) mkdirSync(join(folder, path), { mode });
       else writeFileSync(join(folder, path), content, { mode });
     }
     const tar = Bun.spawnSync(

@@ -63,7 +63,8 @@ purge() {
     if has_systemd; then systemctl stop "$(echo "$unit" | sed 's/@/@*/')"; fi
     rm "$root/etc/systemd/system/$unit"
   done
-  rm -f "$root/usr/local/bin/vlot" "$root/etc/logrotate.d/vlot"
+  rm -f "$root/usr/local/bin/vlot" "$root/usr/local/lib/vlot/bin/vlot" "$root/etc/logrotate.d/vlot"
+  rmdir "$root/usr/local/lib/vlot/bin" "$root/usr/local/lib/vlot" 2>/dev/null || true
   DPKG_ROOT=$root sh "$files/debian/postrm" purge
 }
 
@@ -71,8 +72,11 @@ install_files() { # executable
   if [ -z "$root" ] && ! id vlot >/dev/null 2>&1; then
     useradd --system --user-group --home-dir /var/lib/vlot --shell /usr/sbin/nologin vlot
   fi
-  # A running node keeps using the old executable until it is restarted.
-  install -D -m 755 "$1" "$root/usr/local/bin/vlot.new"
+  # A running node keeps using the old executable until it is restarted. The units allow it to run a new one only from this folder.
+  install -D -m 755 "$1" "$root/usr/local/lib/vlot/bin/vlot.new"
+  mv "$root/usr/local/lib/vlot/bin/vlot.new" "$root/usr/local/lib/vlot/bin/vlot"
+  [ -d "$root/usr/local/bin" ] || install -d "$root/usr/local/bin"
+  ln -sf ../lib/vlot/bin/vlot "$root/usr/local/bin/vlot.new"
   mv "$root/usr/local/bin/vlot.new" "$root/usr/local/bin/vlot"
   echo "wrote $root/usr/local/bin/vlot"
   for unit in $units; do put 644 "$files/$unit" "/etc/systemd/system/$unit"; done

@@ -7,6 +7,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -66,7 +67,7 @@ test("vlot-gateway.service has the sandbox of vlot.service", () => {
   // A gateway never runs a new executable, so it may run only the file.
   const sandbox = read("vlot.service")
     .split("# Sandboxing.")[1]
-    .replace(/^#.*\n(ExecPaths=\S+\/) /m, "$1vlot ");
+    .replace(/^#.*\n(ExecPaths=\S+) \S+/m, "$1");
   expect(read("vlot-gateway.service")).toEndWith(`# Sandboxing.${sandbox}`);
 });
 
@@ -82,7 +83,17 @@ test("install.sh puts everything in its place, and leaves options that are there
     expect(run.exitCode).toBe(0);
     return run.stdout.toString();
   };
+  // Version 0.17 has put the file itself there.
+  const command = join(folder, "root/usr/local/bin/vlot");
+  mkdirSync(dirname(command), { recursive: true });
+  writeFileSync(command, "old");
   expect(install()).toStartWith("vlot 1.2.3\n");
+  // A node may run what replaces its executable, and no other program.
+  const own = dirname(realpathSync(command));
+  expect(readdirSync(own)).toEqual(["vlot"]);
+  expect(read("vlot.service")).toContain(
+    `\nExecPaths=/usr/local/bin/vlot -/${relative(realpathSync(join(folder, "root")), own)} /usr/lib -/usr/lib64\n`,
+  );
   const options = join(folder, "root/etc/vlot/vlot.conf");
   expect(statSync(options).mode & 0o777).toBe(0o640);
   expect(statSync(dirname(options)).mode & 0o777).toBe(0o750);

@@ -6,6 +6,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   statSync,
   symlinkSync,
   writeFileSync,
@@ -63,6 +64,8 @@ scenario("the package for Debian holds a service with its options", async (place
   expect(config).toContain("\ncluster-enabled no\n");
   const template = readFileSync(join(files, "usr/lib/systemd/system/vlot@.service"), "utf8");
   expect(template).toContain("\nExecStart=/usr/bin/vlot /etc/vlot/%i.conf ");
+  expect(template).toContain("\nExecPaths=/usr/bin/vlot -/usr/lib/vlot/bin /usr/lib -/usr/lib64\n");
+  expect(readlinkSync(join(files, "usr/bin/vlot"))).toBe("../lib/vlot/bin/vlot");
   const gateway = readFileSync(join(files, "usr/lib/systemd/system/vlot-gateway.service"), "utf8");
   expect(gateway).toContain("\nExecStart=/usr/bin/vlot /etc/vlot/gateway.conf --role gateway ");
 

@@ -18,6 +18,17 @@ x-node: &node
   # Built from the Containerfile. An image of that name in a public registry is not this one.
   image: vlot
   pull_policy: never
+  # Interpolation cannot require one of two variables in all versions of Compose.
+  entrypoint:
+    - sh
+    - -c
+    - |
+      if [ -z "$$VLOT_CLUSTER_TOKEN$$VLOT_CLUSTER_TOKEN_FILE$$VLOT_CLUSTER_PASSWORD" ]; then
+        echo "vlot: the nodes have no secret for their links. Set VLOT_CLUSTER_TOKEN to the output of: vlot token" >&2
+        exit 2
+      fi
+      exec vlot "$$@"
+    - vlot
   restart: unless-stopped
   # A leader needs time to transfer leadership and to drain its clients.
   stop_grace_period: 60s

@@ -114,6 +114,7 @@ export function podsOf(place: Place, set: StatefulSet, secrets: Secrets): Contai
 }
 
 interface ComposeService {
+  readonly entrypoint: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly healthcheck: { readonly test: readonly string[] };
   readonly volumes: readonly string[];
@@ -127,11 +128,11 @@ export function composeServices(place: Place, variables: Readonly<Record<string,
   );
   const { services } = Bun.YAML.parse(text) as { services: Record<string, ComposeService> };
   const image = [...read("Containerfile").matchAll(/ ([A-Z_]+)=(\S+)/g)].map(([, ...variable]) => variable);
-  return Object.entries(services).map(([host, { environment, healthcheck, volumes }]) => {
+  return Object.entries(services).map(([host, { entrypoint, environment, healthcheck, volumes }]) => {
     const mounts = volumes.map((volume) => volume.split(":"));
     return {
       host,
-      command: ["vlot"],
+      command: entrypoint.map((word) => word.replaceAll("$$", "$")),
       probe: healthcheck.test.slice(1),
       env: { ...Object.fromEntries(image), ...environment, ...variables },
       mounts: Object.fromEntries(mounts.map(([name = "", path]) => [path, folderWith(place, name, {})])),

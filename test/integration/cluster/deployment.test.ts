@@ -157,7 +157,17 @@ async function restoresFromArchive(release: Release, url: string): Promise<void>
   expect(await release.ask(port, "MGET", ...keys)).toEqual(keys);
 }
 
+async function expectRefusedStart(place: Place, containers: Containers, reason: string): Promise<void> {
+  expect(await containers.start(0).exited).toBe(2);
+  expect(readFileSync(join(place.folder, "container-0.log"), "utf8")).toContain(reason);
+}
+
 describe.skipIf(helmPath === null)("the chart", () => {
+  scenario("a pod does not start without a token or a cluster password", async (place) => {
+    const { pods } = new Release(place, {}, { vlot: { password } });
+    await expectRefusedStart(place, pods, "the Secret vlot has neither cluster-token nor cluster-password");
+  });
+
   scenario("pods that are scaled away leave no voters behind, and can come back", async (place) => {
     const release = new Release(place, { replicas: 5, tls: { enabled: true } }, withoutToken);
     const pods = release.start(0, 1, 2, 3, 4);
@@ -266,6 +276,11 @@ describe.skipIf(helmPath === null)("the chart", () => {
       expect(await release.pods.exec(0, backup).exited).toBe(0);
     });
   });
+});
+
+scenario("a service of compose.yml does not start without a token or a cluster password", async (place) => {
+  const services = new Containers(place, composeServices(place, { VLOT_REQUIREPASS: password }));
+  await expectRefusedStart(place, services, "Set VLOT_CLUSTER_TOKEN");
 });
 
 long(scenario)("the services of compose.yml form a cluster, and pass their health checks", async (place) => {

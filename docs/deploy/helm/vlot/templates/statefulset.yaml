@@ -58,6 +58,13 @@ spec:
             - sh
             - -c
             - |
+              {{- if not (pick ($values.options | default dict) "cluster-token" "cluster-token-file") }}
+              # Kubernetes cannot require one of two entries of a Secret.
+              if [ -z "$VLOT_CLUSTER_TOKEN$VLOT_CLUSTER_TOKEN_FILE${VLOT_CLUSTER_PASSWORD+set}" ]; then
+                echo "vlot: the Secret {{ include "vlot.authSecret" . }} has neither cluster-token nor {{ $values.auth.clusterPasswordKey }}. Add the entry cluster-token with the output of: vlot token" >&2
+                exit 2
+              fi
+              {{- end }}
               # Pods beyond the first three leave the cluster when they stop, so that scaling down leaves no voters behind.
               case $POD in *-[012]) ;; *) export VLOT_LEAVE_ON_SHUTDOWN=yes ;; esac
               exec vlot "$@"

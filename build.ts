@@ -2,7 +2,6 @@
 //
 //     bun build.ts                        dist/vlot for this machine
 //     bun build.ts --release              dist/release, from which install.sh installs; with --target, for one platform
-//     bun build.ts --trim                 without the parts of Bun that vlot does not call, as in a release
 //     bun build.ts --target all           dist/vlot-<platform> for every platform, and dist/SHA256SUMS
 //     bun build.ts --target linux-arm64   one of them
 //     bun build.ts --package              and what of it has a name in Debian as a package for Debian and Ubuntu
@@ -120,10 +119,9 @@ const flags = minimist<{
   program?: string;
   package: boolean;
   release: boolean;
-  trim: boolean;
 }>(Bun.argv.slice(2), {
   string: ["target", "entry", "output", "level", "program"],
-  boolean: ["package", "release", "trim"],
+  boolean: ["package", "release"],
 });
 const output = flags.output ?? join(import.meta.dir, "dist", flags.release ? "release" : "");
 const temporary = mkdtempSync(join(tmpdir(), "vlot-build-"));
@@ -184,8 +182,9 @@ async function compile(entry: string, platform: Platform | null, file: string): 
       compile: {
         ...(platform === null ? {} : { target: platforms[platform] }),
         outfile: fresh,
-        // An experimental option, which Bun's types lack. Search divides Chinese text into words with the data of its locale.
-        ...((flags.trim || flags.release) && { trim: { locales: ["en", "zh"] } }),
+        // Leaves out the parts of Bun that vlot does not call. The option is experimental, and Bun's types lack it.
+        // Search divides Chinese text into words with the data of its locale.
+        ...{ trim: { locales: ["en", "zh"] } },
         // Otherwise the server would take orders from whatever directory it is started in.
         autoloadDotenv: false,
         autoloadBunfig: false,

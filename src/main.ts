@@ -16,9 +16,11 @@ import { tellUnexpectedErrors } from "./cli/failures.ts";
 import { importData } from "./cli/import/import.ts";
 import { isInBackground, releaseStarter, runInBackground } from "./cli/background.ts";
 import { shard } from "./cli/shard/shard-command.ts";
+import { updatePods, updatePodsCommand } from "./cli/pod-updater/update-pods.ts";
 import { recover } from "./cli/recover.ts";
 import { restart } from "./cli/restart/restart-command.ts";
 import { restore } from "./cli/backup/restore.ts";
+import { pause } from "./cli/retries.ts";
 import { selfCommand } from "./cli/self-command.ts";
 import { feed } from "./cli/feed/feed.ts";
 import { skip } from "./cli/skip.ts";
@@ -40,6 +42,7 @@ import { hostLinkOf } from "./host/host-link.ts";
 import { removeMarksBeyond } from "./host/member-marks.ts";
 import { needsHost, rootOf } from "./host/plan.ts";
 import { serveSeveral } from "./host/serve-several.ts";
+import { systemClock } from "./platform/system-clock.ts";
 import { systemRandom } from "./platform/system-random.ts";
 import { platform } from "./platform/platform.ts";
 import { serve } from "./serve.ts";
@@ -184,6 +187,8 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
   platform.nameProcess();
   escapeOutputOf(console);
   if (argv[0] === "help") return printHelp(helpText);
+  if (argv[0] === updatePodsCommand)
+    process.exit(await updatePods(argv[1], { wallMs: systemClock.wallMs, pause }));
   const host = hostLinkOf(argv);
   startFiles.inherit(env);
   const surroundings = {

@@ -63,8 +63,7 @@ const stages: readonly Stage[] = [
   { name: "lint", run: () => check(["test/tidy/lint.ts"]) },
   {
     name: "format",
-    run: () =>
-      check(["fmt", "--no-script", "--check", "src", "test", "build.ts", "docs/deploy/helm/vlot/updater"]),
+    run: () => check(["fmt", "--no-script", "--check", "src", "test", "build.ts"]),
   },
   {
     name: "unit",
@@ -93,7 +92,7 @@ const stages: readonly Stage[] = [
     name,
     run: () => check(["test/sim/simulate.ts", ...args], withinRunner),
   })),
-  { name: "build", run: () => check(["build.ts", "--trim"]) },
+  { name: "build", run: () => check(["build.ts"]) },
   {
     name: "integration",
     run: () =>

@@ -118,7 +118,7 @@ const hunt = () =>
 const stages = [
   ...Object.entries(runs).map(([name, args]) => ({ name, run: () => simulate(args) })),
   { name: "planted bugs", run: hunt },
-  { name: "build", run: () => check(["build.ts", "--trim"]) },
+  { name: "build", run: () => check(["build.ts"]) },
   { name: "scenarios", run: longScenarios },
 ];
 const isWell = runStages(stages, { print: console.log, nowMs: () => Bun.nanoseconds() / 1e6, leftOut: [] });

@@ -14,7 +14,7 @@ const randomTests = [...new Glob("test/**/*.test.ts").scanSync(root)]
   .map((file) => `./${file}`);
 
 const commands = {
-  build: ["build.ts", "--trim"],
+  build: ["build.ts"],
   "random tests": ["test", "--parallel", ...randomTests],
   simulator: [simulate, "--from", seed, "--seeds", "500"],
   machines: [simulate, "--machines", "--from", seed, "--seeds", "300"],

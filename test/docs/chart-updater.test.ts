@@ -1,7 +1,11 @@
 // Which pod the chart's updater replaces. ../integration/cluster/chart-update.test.ts runs it against Kubernetes' controllers.
 
 import { afterAll, expect, test } from "bun:test";
-import { nextStep } from "../../docs/deploy/helm/vlot/updater/next-step.ts";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { nextStep } from "../../src/cli/pod-updater/next-step.ts";
+import { chartPath } from "../support/helm.ts";
+import { root } from "./pages.ts";
 
 const nowMs = 1_000_000;
 const nodes = Object.fromEntries(
@@ -86,4 +90,16 @@ test.each([
   [{ spec: { updateStrategy: { type: "RollingUpdate" } } }],
 ])("no pod is replaced while the StatefulSet has %j", async (changes) => {
   expect(await stepFor(["old", "old", "old"], changes)).toStartWith("wait ");
+});
+
+test("the chart's script for images before 0.18 is the updater of the executable", () => {
+  const build = [process.execPath, "build", "--target=bun", "src/cli/pod-updater/update-pods.ts"];
+  const script = [
+    "// Generated from src/cli/pod-updater by UPDATE_DOCS=1 npx bun test test/docs. Only images before 0.18 run it.",
+    Bun.spawnSync(build, { cwd: root }).stdout.toString().replace("// @bun\n", ""),
+    "process.exit(await updatePods(process.argv[2], { wallMs: Date.now, pause: Bun.sleep }));\n",
+  ].join("\n");
+  const path = join(chartPath, "updater", "update-pods.js");
+  if (process.env["UPDATE_DOCS"] === "1") writeFileSync(path, script);
+  expect(readFileSync(path, "utf8")).toBe(script);
 });

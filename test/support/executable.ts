@@ -26,16 +26,9 @@ export function vlotExecutable(): string {
   current ??= process.env["EXECUTABLE_UNDER_TEST"] ?? null;
   if (current !== null) return current;
   const isOld = modifiedMs(executable) < Math.max(...sources.map((path) => newestMs(join(root, path))));
-  if (isOld) run([process.execPath, "build.ts", "--trim"], root);
+  if (isOld) run([process.execPath, "build.ts"], root);
   current = executable;
   return current;
-}
-
-/** Builds the executable of the container image in `folder`. It is not trimmed, so it also runs the chart's scripts. */
-export function imageExecutable(folder: string): string {
-  const built = join(folder, "vlot");
-  if (!existsSync(built)) run([process.execPath, "build.ts", "--output", folder], root);
-  return built;
 }
 
 /** Path of the executable of an earlier commit. The first call builds it, which takes a clone with that commit. */

@@ -1,9 +1,10 @@
 // Stands in for the machines of a Kubernetes cluster. The pods of the nodes only get a status, and are ready while a majority of them
 // runs. The pods of the updater and its hook run as processes, with their rendered command, scripts and service account.
 
-import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, openSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { imageExecutable } from "./executable.ts";
+import { executableOf, vlotExecutable } from "./executable.ts";
+import { releasedCommits } from "./history.ts";
 import { chartNamespace } from "./helm.ts";
 import type { ApiServer } from "./kubernetes.ts";
 import type { Place } from "./scenario.ts";
@@ -79,24 +80,24 @@ export class Kubelet {
     const { uid } = pod.metadata;
     const root = join(this.#place.folder, uid);
     const inRoot = (word) => (word.startsWith("/") ? root + word : word);
-    const [{ command, env, startupProbe }] = pod.spec.containers;
+    const [{ command, env, image, startupProbe }] = pod.spec.containers;
     if (!this.#processes.has(uid)) {
       await this.#mount(pod, root);
+      const isReleased = image.endsWith(":0.17.0");
+      symlinkSync(isReleased ? executableOf(releasedCommits.level17) : vlotExecutable(), join(root, "vlot"));
       const variables = Object.fromEntries(env.map(({ name, value }) => [name, inRoot(value)]));
       const log = openSync(this.#logPath, "a");
-      const child = Bun.spawn(
-        [imageExecutable(join(this.#place.folder, "image")), ...command.slice(1).map(inRoot)],
-        {
-          env: {
-            ...variables,
-            KUBERNETES_SERVICE_HOST: "127.0.0.1",
-            KUBERNETES_SERVICE_PORT: String(this.#api.port),
-          },
-          cwd: root,
-          stdout: log,
-          stderr: log,
+      const child = Bun.spawn(command.map(inRoot), {
+        env: {
+          ...variables,
+          PATH: `${root}:${process.env["PATH"]}`,
+          KUBERNETES_SERVICE_HOST: "127.0.0.1",
+          KUBERNETES_SERVICE_PORT: String(this.#api.port),
         },
-      );
+        cwd: root,
+        stdout: log,
+        stderr: log,
+      });
       this.#processes.set(uid, this.#place.adopt(child));
     }
     const { exitCode } = this.#processes.get(uid)!;

@@ -35,7 +35,7 @@ export const otherPlatforms = [
 
 /** Builds the platform's executable in `folder`. Returns the path of a script that runs it. */
 export function launcherOf({ launcher, target }, folder) {
-  run([process.execPath, join(root, "build.ts"), "--trim", "--target", target, "--output", folder]);
+  run([process.execPath, join(root, "build.ts"), "--target", target, "--output", folder]);
   const executable = join(folder, `vlot-${target}`);
   const script = `${executable}.sh`;
   writeFileSync(script, `#!/bin/sh\nexec ${launcher(folder, executable)} '${executable}' "$@"\n`, {

@@ -1,9 +1,8 @@
-// Decides what `vlot restart` does next. The rules are those of the chart's updater: a process is restarted only while all other nodes are
-// ready, and a single one that is not ready goes first, because stopping it stops no other and the restart may be what repairs it.
-// Otherwise leaders go last, so that each shard changes its leader once.
+// Decides what `vlot restart` does next. The processes take turns as turns.ts says. Leaders go last, so that each shard changes its leader once.
 
 import { counted } from "../terminal.ts";
 import type { SurveyedNode } from "./survey.ts";
+import { nextTurn } from "./turns.ts";
 
 /** What one run of the command has done so far. */
 export interface RestartRun {
@@ -50,14 +49,12 @@ export function nextStep(nodes: readonly SurveyedNode[], run: RestartRun): Resta
   if (unchecked.length > 0) return { kind: "check", nodes: unchecked };
 
   const unready = nodes.filter(({ status }) => status?.phase !== "ready");
-  const [target = []] = processes
-    .filter((process) => unready.every((node) => process.includes(node)))
-    .sort((a, b) => leaderCount(a) - leaderCount(b) || a[0]!.address.localeCompare(b[0]!.address));
-  const others = nodes.filter((node) => !target.includes(node));
-  const awaited = others.find((node) => unready.includes(node));
-  if (awaited !== undefined) return waitFor(awaited);
-  if (target.length === 0) return { kind: "done" };
-  return missingLinkAmong(others) ?? { kind: "restart", nodes: target };
+  processes.sort((a, b) => leaderCount(a) - leaderCount(b) || a[0]!.address.localeCompare(b[0]!.address));
+  const turn = nextTurn(processes, unready);
+  if (turn.kind === "done") return turn;
+  if (turn.kind === "wait") return waitFor(turn.unready[0]!);
+  const others = nodes.filter((node) => !turn.group.includes(node));
+  return missingLinkAmong(others) ?? { kind: "restart", nodes: turn.group };
 }
 
 function waitFor({ address, status, problem }: SurveyedNode): RestartStep {

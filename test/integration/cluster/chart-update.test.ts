@@ -37,6 +37,14 @@ async function startCluster(place) {
   };
 }
 
+/** Returns the path of an archive with the chart of `commit`. */
+function chartOf(place, commit) {
+  const path = join(place.folder, "vlot.tgz");
+  const archive = ["archive", "--prefix=vlot/", "-o", path, `${commit}:docs/deploy/helm/vlot`];
+  expect(Bun.spawnSync(["git", ...archive], { cwd: join(import.meta.dir, "../../..") }).success).toBe(true);
+  return path;
+}
+
 describe.skipIf(helmPath === null || apiServerPaths === null)("with Kubernetes' controllers", () => {
   long(scenario)("an update stops a pod only while all others are ready", async (place) => {
     const { kubelet, request, upgrade, readyPods, printed, stopped } = await startCluster(place);
@@ -78,21 +86,23 @@ describe.skipIf(helmPath === null || apiServerPaths === null)("with Kubernetes' 
     expect(kubelet.ready).toEqual(["vlot-1", "vlot-2"]);
   });
 
+  describe.skipIf(!hasCommit(releasedCommits.level17))("a release of 0.17", () => {
+    long(scenario)("gets the new chart, then the new image, and can be rolled back", async (place) => {
+      const { kubelet, helm, upgrade } = await startCluster(place);
+      await helm(["install", "vlot", chartOf(place, releasedCommits.level17), "--wait"], quick);
+      await upgrade({ ...quick, image: { repository: "registry.example/vlot", tag: "0.17.0" } }, "--wait");
+      expect(kubelet.stops.splice(0)).toEqual(lastFirst);
+      await upgrade(quick, "--wait");
+      expect(kubelet.stops.splice(0)).toEqual(lastFirst);
+      await helm(["rollback", "vlot", "1", "--wait"], null);
+      expect(kubelet.stops.splice(0)).toEqual(lastFirst);
+    });
+  });
+
   describe.skipIf(!hasCommit(releasedCommits.level15))("a release of 0.15", () => {
     long(scenario)("is upgraded safely while a pod is down, and can be rolled back", async (place) => {
       const { kubelet, helm, request, upgrade, readyPods, printed, stopped } = await startCluster(place);
-      const released = join(place.folder, "vlot.tgz");
-      const archive = [
-        "archive",
-        "--prefix=vlot/",
-        "-o",
-        released,
-        `${releasedCommits.level15}:docs/deploy/helm/vlot`,
-      ];
-      expect(Bun.spawnSync(["git", ...archive], { cwd: join(import.meta.dir, "../../..") }).success).toBe(
-        true,
-      );
-      await helm(["install", "vlot", released, "--wait"], quick);
+      await helm(["install", "vlot", chartOf(place, releasedCommits.level15), "--wait"], quick);
       const { uid } = JSON.parse(await request(statefulSet)).metadata;
       kubelet.broken.add("vlot-0");
       await readyPods(2);

@@ -3,7 +3,7 @@
 import { describe, expect } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { nextStep } from "../../../docs/deploy/helm/vlot/updater/next-step.ts";
+import { nextStep } from "../../../src/cli/pod-updater/next-step.ts";
 import { plain } from "../../server/test-client.ts";
 import { TestAuthority } from "../../support/certificates.ts";
 import { composeServices, Containers, podsOf, type Secrets } from "../../support/containers.ts";

@@ -1,4 +1,4 @@
-{{/* What the updater and its hook have in common. Both run a script of the folder updater with the runtime in vlot's executable. */}}
+{{/* What the updater and its hook have in common. Both run `vlot update-pods`. */}}
 
 {{/* Empty if it is off. With `helm upgrade --reuse-values`, values that are newer than the installed chart are missing. */}}
 {{- define "vlot.hasUpdater" -}}
@@ -24,7 +24,7 @@ annotations: {{ toJson . }}
 {{- dict "app" .name "app.kubernetes.io/name" "vlot-updater" "app.kubernetes.io/instance" .root.Release.Name | toJson -}}
 {{- end -}}
 
-{{/* The scripts, and a service account with the permissions in rules. */}}
+{{/* The script for older images, and a service account with the permissions in rules. */}}
 {{- define "vlot.updaterAccount" -}}
 apiVersion: v1
 kind: ConfigMap
@@ -51,7 +51,7 @@ subjects:
   - { kind: ServiceAccount, name: {{ quote .name }}, namespace: {{ quote .root.Release.Namespace }} }
 {{- end -}}
 
-{{/* A pod template. Takes also script, restartPolicy, and further variables in env. A DONE_FILE among them gets a startup probe. */}}
+{{/* A pod template. Takes also task, restartPolicy, and further variables in env. A DONE_FILE among them gets a startup probe. */}}
 {{- define "vlot.updaterPod" -}}
 {{- $values := .root.Values -}}
 {{- $resources := dict "requests" (dict "cpu" "10m" "memory" "64Mi") "limits" (dict "memory" "128Mi") -}}
@@ -67,9 +67,16 @@ spec:
   containers:
     - name: updater
       {{- include "vlot.containerSettings" .root | nindent 6 }}
-      command: [vlot, /updater/{{ .script }}]
+      command:
+        - sh
+        - -c
+        - |
+          # An executable before 0.18 lacks the command, but can run the same code as a script.
+          if vlot --version | grep -Eq '^vlot 0\.([0-9]|1[0-7])\.'; then BUN_BE_BUN=1 exec vlot "$1" "$0"; fi
+          exec vlot update-pods "$0"
+        - {{ .task }}
+        - /updater/update-pods.js
       env:
-        - { name: BUN_BE_BUN, value: "1" }
         - { name: CREDENTIALS, value: /var/run/secrets/kubernetes.io/serviceaccount }
         - { name: NAMESPACE, value: {{ quote .root.Release.Namespace }} }
         - { name: STATEFUL_SET, value: {{ include "vlot.name" .root | quote }} }

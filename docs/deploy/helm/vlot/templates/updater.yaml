@@ -11,7 +11,7 @@
   (dict "apiGroups" (list "") "resources" (list "pods/eviction") "resourceNames" $pods "verbs" (list "create"))
 -}}
 {{- $env := dict "REMOVAL" ($deletes | ternary "delete" "evict") "VALUES_CHECKSUM" (include "vlot.valuesChecksum" .) "DONE_FILE" "/tmp/done" -}}
-{{- $updater := dict "root" . "name" (print $set "-updater") "rules" $rules "script" "update.ts" "restartPolicy" "Always" "env" $env -}}
+{{- $updater := dict "root" . "name" (print $set "-updater") "rules" $rules "task" "run" "restartPolicy" "Always" "env" $env -}}
 {{ include "vlot.updaterAccount" $updater }}
 ---
 apiVersion: apps/v1

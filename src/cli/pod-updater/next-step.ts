@@ -1,5 +1,6 @@
 // Decides which pod an update may replace now: one with an old revision, and only while all other pods serve.
 
+import { nextTurn } from "../restart/turns.ts";
 import { hostAndPort } from "./address.ts";
 import type { Pod, StatefulSet } from "./objects.ts";
 
@@ -28,12 +29,12 @@ export async function nextStep(
     ({ metadata: { labels, deletionTimestamp } }) =>
       labels?.["controller-revision-hash"] !== status.updateRevision && deletionTimestamp === undefined,
   );
-  // A single pod that is down goes first: replacing it stops no other, and the update may be what repairs it.
-  const target = outdated.findLast((pod) => unavailable.every((other) => other === pod));
-  if (target === undefined) {
-    const names = unavailable.map((pod) => pod.metadata.name).join(", ");
-    return names === "" ? { kind: "done" } : wait(`${names} to be ready for minReadySeconds`);
-  }
+  const lastFirst = outdated.toReversed().map((pod) => [pod]);
+  const turn = nextTurn(lastFirst, unavailable);
+  if (turn.kind === "done") return turn;
+  if (turn.kind === "wait")
+    return wait(`${turn.unready.map((pod) => pod.metadata.name).join(", ")} to be ready for minReadySeconds`);
+  const target = turn.group[0]!;
   const node = await unreadyNodeBeside(target, pods);
   return node === null ? { kind: "replace", pod: target } : wait(`${node} to be ready`);
 }

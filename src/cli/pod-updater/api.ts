@@ -5,9 +5,15 @@ import { hostAndPort } from "./address.ts";
 
 const requestTimeoutMs = 10_000;
 
-export const statefulSetName: string = setting("STATEFUL_SET");
-export const statefulSetPath: string = `/apis/apps/v1/namespaces/${setting("NAMESPACE")}/statefulsets/${statefulSetName}`;
-export const podsPath: string = `/api/v1/namespaces/${setting("NAMESPACE")}/pods`;
+/** The path of the release's StatefulSet in the API. */
+export function statefulSetPath(): string {
+  return `/apis/apps/v1/namespaces/${setting("NAMESPACE")}/statefulsets/${setting("STATEFUL_SET")}`;
+}
+
+/** The path of a pod in the release's namespace. */
+export function podPath(name: string): string {
+  return `/api/v1/namespaces/${setting("NAMESPACE")}/pods/${name}`;
+}
 
 /** An environment variable that the chart or Kubernetes sets. */
 export function setting(name: string): string {

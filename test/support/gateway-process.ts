@@ -38,13 +38,14 @@ export function launchGateway(
   place: Place,
   nodes: readonly { readonly address: string }[],
   flags: readonly string[] = [],
+  executable: string = vlotExecutable(),
 ): GatewayProcess {
   const [port = 0, metricsPort = 0] = freePorts(2);
   const logPath = join(place.folder, `gateway-${port}.log`);
   const output = openSync(logPath, "a");
   const role = ["--role", "gateway", "--join", nodes.map(({ address }) => address).join(",")];
   const ports = ["--bind", "127.0.0.1", "--port", String(port), "--metrics-port", String(metricsPort)];
-  const child = Bun.spawn([vlotExecutable(), ...role, ...ports, ...flags], {
+  const child = Bun.spawn([executable, ...role, ...ports, ...flags], {
     cwd: place.folder,
     env: { VLOT_SHUTDOWN_DRAIN_TIMEOUT: "200", ...process.env },
     stdin: "ignore",

@@ -4,6 +4,7 @@ import { expect } from "bun:test";
 import { readFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { featureLevel } from "../../../src/base/version.ts";
+import { Cluster } from "../../support/cluster.ts";
 import { ExactCounters } from "../../support/exact-counters.ts";
 import { vlotExecutable } from "../../support/executable.ts";
 import { freePortRow, freePorts } from "../../support/free-ports.ts";
@@ -107,6 +108,38 @@ scenario("a node keeps running unless the user, the executable and the options a
   expect([node.isRunning, notified.has("STOPPING=1")]).toEqual([true, false]);
   expect(await node.stop()).toBe(0);
 });
+
+long(scenario)(
+  "three nodes serve through a run that SIGINT ends, and through the next one",
+  async (place) => {
+    const cluster = await Cluster.form(place, 3, { flags: standalone });
+    const { nodes } = cluster;
+    const counters = new ExactCounters(place, await startGateway(place, nodes));
+    await counters.more();
+    const first = await fieldOf(nodes, "run_id");
+
+    const command = [vlotExecutable(), "restart", nodes[0].address, ...patient];
+    const interrupted = place.adopt(Bun.spawn(command, { stdout: "pipe" }));
+    await until(
+      "the second restart",
+      () => nodes.filter(({ log }) => log.includes("Restarting with")).length === 2,
+    );
+    interrupted.kill("SIGINT");
+    await interrupted.exited;
+    expect([interrupted.signalCode, await interrupted.stdout.text()]).toEqual([
+      "SIGINT",
+      expect.not.stringContaining("[3/3]"),
+    ]);
+
+    // The second node may still be starting.
+    const output = await restart(place, nodes[0]);
+    expect(output).toMatch(/\[3\/3\] Restarting \S+ \(leader\)[^]*Restarted 3 nodes/);
+    const last = await fieldOf(nodes, "run_id");
+    expect(last.filter((id) => first.includes(id))).toEqual([]);
+    expect(nodes.map(({ log }) => log.match(/Restarting with/g).length).toSorted()).toEqual([1, 2, 2]);
+    await counters.verify();
+  },
+);
 
 long(scenario)("two nodes and a witness serve through a repeated run, and hold the level", async (place) => {
   // The state in which a build of the previous level leaves a node that it has restarted.

@@ -1,7 +1,8 @@
 // The names and addresses by which clients may reach this node, for the certificate that it issues to itself.
 
-import { hostname, networkInterfaces } from "node:os";
+import { hostname } from "node:os";
 import type { Config } from "../config/config.ts";
+import { ownAddresses } from "../platform/own-addresses.ts";
 
 /** `announced` is the host at which other nodes reach this one. A name in `join` may be that of a load balancer. */
 export function ownHostsOf(config: Config, announced: string | null): readonly string[] {
@@ -15,9 +16,7 @@ export function ownHostsOf(config: Config, announced: string | null): readonly s
     ...config.get("join").map(({ host }) => host),
     hostname(),
     "localhost",
-    ...Object.values(networkInterfaces()).flatMap((addresses = []) =>
-      addresses.map(({ address }) => address),
-    ),
+    ...ownAddresses().map(({ address }) => address),
   ];
   return [...new Set(hosts)].filter((host) => /^[\w.:-]+$/.test(host));
 }

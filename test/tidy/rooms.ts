@@ -57,7 +57,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   storage: { rooms: ["base", ...platform, "raft/types.ts"], modules: ["msgpackr/pack", "node:*"] },
   peer: { rooms: ["base", ...platform, "tls", "raft/types.ts"], modules: ["msgpackr/pack", "bun", "node:*"] },
   // The runtime has certificates and handshakes.
-  tls: { rooms: ["base", "config"], modules: ["bun", "node:*"] },
+  tls: { rooms: ["base", "config", "platform/own-addresses.ts"], modules: ["bun", "node:*"] },
   resp: { rooms: ["base"], modules: [] },
   "shard-state": { rooms: ["base"], modules: [] },
   "object-store": {
@@ -116,6 +116,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     rooms: [
       "base",
       ...system,
+      "platform/own-addresses.ts",
       "config",
       "raft",
       "storage",

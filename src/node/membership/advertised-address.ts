@@ -3,8 +3,8 @@
 import { isIpAddress, isLoopbackHost } from "../../base/ip-address.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
-import { type OwnAddress, platform } from "../../platform/platform.ts";
-import { networkInterfaces } from "node:os";
+import { ownAddresses } from "../../platform/own-addresses.ts";
+import type { OwnAddress } from "../../platform/platform.ts";
 
 export interface Machine {
   /** The addresses that are actually bound, in the syntax of `bind`; they may be fewer than configured. */
@@ -92,20 +92,7 @@ class BoundHosts {
   }
 }
 
-// The IP addresses of this machine, and which of them other machines can reach. The runtime lists them through a netlink socket,
-// which a service may be forbidden (systemd's RestrictAddressFamilies without AF_NETLINK). Older system interfaces are used then.
-
 export type AddressFamily = "ipv4" | "ipv6";
-
-/** The addresses of all network interfaces that are up, in their order; IPv6 in its shortest form. */
-export function ownAddresses(): readonly OwnAddress[] {
-  try {
-    const found = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-    return found.map(({ address, internal }) => ({ address, isInternal: internal }));
-  } catch {
-    return platform.addressesWithoutNetlink();
-  }
-}
 
 /**
  * The address in `own` at which other machines best reach this one by one of `families`: the first IPv4 address, else the first

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { vlotExecutable } from "../../support/executable.ts";
 import { addressFamilies, type Restrictions, underRestrictions } from "../../support/restrict.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
+import { newToken } from "../../support/tokens.ts";
 
 const { unix, ipv4, ipv6, netlink } = addressFamilies;
 
@@ -46,7 +47,12 @@ scenario("a node needs no socket that tells of the machine's addresses", async (
   const restrictions = { families: [unix, ipv4, ipv6], noPriorities: true };
   const others = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   const isReached = others.some(({ internal, family }) => !internal && family === "IPv4");
-  const { host } = await foundedAt(place, restrictions, ["--requirepass", "secret"]);
+  const { host } = await foundedAt(place, restrictions, [
+    "--requirepass",
+    "secret",
+    "--cluster-token",
+    newToken(),
+  ]);
   expect(host).toMatch(isReached ? /^(?!127\.)[\d.]+$/ : /./);
 });
 

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { outsideAddress, ownAddresses } from "../../../src/node/membership/advertised-address.ts";
+import { outsideAddress } from "../../../src/node/membership/advertised-address.ts";
+import { ownAddresses } from "../../../src/platform/own-addresses.ts";
 import { addressFamilies, underRestrictions } from "../../support/restrict.ts";
 
 const sorted = (addresses) => addresses.map((each) => JSON.stringify(each)).sort();
@@ -23,7 +24,7 @@ test("outsideAddress() is one by which somebody is listened to", () => {
 });
 
 test("ownAddresses() are found without the socket that tells of them all", () => {
-  const module = join(import.meta.dir, "../../../src/node/membership/advertised-address.ts");
+  const module = join(import.meta.dir, "../../../src/platform/own-addresses.ts");
   const { unix, ipv4, ipv6 } = addressFamilies;
   const script = `import { ownAddresses } from ${JSON.stringify(module)}; console.log(JSON.stringify(ownAddresses()))`;
   const command = [...underRestrictions({ families: [unix, ipv4, ipv6] }), process.execPath, "-e", script];

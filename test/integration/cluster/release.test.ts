@@ -10,6 +10,7 @@ import { freePorts } from "../../support/free-ports.ts";
 import { Lan, lanScenario } from "../../support/lan.ts";
 import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
+import { bootSystemd, systemdScenario } from "../../support/systemd-machine.ts";
 import { newToken } from "../../support/tokens.ts";
 import { until } from "../../support/until.ts";
 
@@ -160,5 +161,47 @@ long(lanScenario)(
       });
       return output === "OK\n";
     });
+  },
+);
+
+long(systemdScenario)(
+  "under systemd, vlot restart runs a replaced executable, and a node can run no other",
+  async (place) => {
+    expect(await built()).toBe(0);
+    const { machines } = await Lan.make(place, 3);
+    const shells = await Promise.all(machines.map((machine) => bootSystemd(place, machine, release)));
+    const onAll = (script) => Promise.all(shells.map((shell) => shell(script)));
+    const [m1, m2, m3] = shells;
+    const [token, peers] = [newToken(), machines.map(({ host }) => host).join()];
+    const script = `VLOT_CLUSTER_TOKEN=${token} VLOT_REQUIREPASS=secret sh /mnt/install.sh --from /mnt --bootstrap-expect 3 --join ${peers}`;
+    const dpkg = "dpkg --install /mnt/*.deb";
+    const options = `cluster-token ${token}\nrequirepass secret\nbootstrap-expect 3\njoin ${peers}`;
+    await Promise.all([
+      m1(script),
+      m2(script),
+      m3(`${dpkg}; echo "${options}" >>/etc/vlot/vlot.conf; systemctl start vlot`),
+    ]);
+    await until("two followers", async () => (await m1("vlot status")).match(/ follower /g)?.length === 2);
+    expect(await m1("vlot cli 127.0.0.1 SET key value")).toBe("OK\n");
+
+    const pid = "$(systemctl show --value --property MainPID vlot)";
+    const pids = await onAll(`echo ${pid}`);
+    for (let upgrade = 0; upgrade < 2; upgrade++) {
+      await Promise.all([m1(script), m2(script), m3(dpkg)]);
+      for (const path of await onAll(`readlink /proc/${pid}/exe`)) expect(path).toContain("(deleted)");
+      expect(await m1("vlot restart --timeout 1h")).toContain("Restarted 3 nodes");
+      expect(await onAll(`readlink /proc/${pid}/exe`)).toEqual(
+        ["/usr/local", "/usr/local", "/usr"].map((prefix) => `${prefix}/lib/vlot/bin/vlot\n`),
+      );
+    }
+    expect(await onAll(`systemctl is-active --quiet vlot; echo ${pid}`)).toEqual(pids);
+    expect(await m2("vlot cli 127.0.0.1 GET key")).toBe("value\n");
+    for (const [shell, program] of [
+      [m1, "/usr/local/bin/true"],
+      [m3, "/usr/bin/true"],
+    ]) {
+      await shell("cp /usr/bin/true /usr/local/bin");
+      await expect(shell(`nsenter --mount --target ${pid} ${program}`)).rejects.toThrow("Permission denied");
+    }
   },
 );

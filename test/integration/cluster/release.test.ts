@@ -5,8 +5,9 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeF
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readPages, root } from "../../docs/pages.ts";
-import { vlotExecutable } from "../../support/executable.ts";
+import { executableOf, vlotExecutable } from "../../support/executable.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { hasCommit, releasedCommits } from "../../support/history.ts";
 import { Lan, lanScenario } from "../../support/lan.ts";
 import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -205,3 +206,37 @@ long(systemdScenario)(
     }
   },
 );
+
+if (hasCommit(releasedCommits.level17))
+  long(systemdScenario)(
+    "under systemd, an installation of 0.17 is upgraded, and gets a token and a gateway",
+    async (place) => {
+      expect(await built()).toBe(0);
+      const shared = join(place.folder, "shared");
+      cpSync(release, shared, { recursive: true });
+      cpSync(executableOf(releasedCommits.level17), join(shared, "vlot-0.17"));
+      const archive = [
+        "git",
+        "archive",
+        "-o",
+        join(shared, "old.tar"),
+        `${releasedCommits.level17}:docs/deploy`,
+      ];
+      expect(Bun.spawnSync(archive, { cwd: root }).success).toBeTrue();
+      const { machines } = await Lan.make(place, 1);
+      const shell = await bootSystemd(place, machines[0], shared);
+      await shell(`cd /tmp; tar xf /mnt/old.tar; sh install.sh /mnt/vlot-0.17
+    echo init yes >>/etc/vlot/vlot.conf; systemctl start vlot`);
+      await shell("vlot wait 127.0.0.1 --leader --timeout 600");
+
+      await shell("sh /mnt/install.sh --from /mnt; vlot cli 127.0.0.1 SET key value; systemctl restart vlot");
+      const token = newToken();
+      await shell(`sh /mnt/install.sh --from /mnt; echo cluster-token ${token} >>/etc/vlot/vlot.conf`);
+      expect(await shell("vlot restart --force --timeout 1h")).toContain("Restarted 1 node");
+      await shell(`VLOT_GATEWAY_TOKEN=$(vlot token --gateway 127.0.0.1 --token ${token}) \\
+    sh /mnt/install.sh --from /mnt --role gateway --port 6380 --join 127.0.0.1`);
+      await until("a read", async () => (await shell("vlot cli 127.0.0.1:6380 GET key")) === "value\n");
+      await shell("sh /mnt/install.sh --from /mnt --purge");
+      expect(await shell("find /usr/local/bin /usr/local/lib -maxdepth 1 -name 'vlot*'")).toBe("");
+    },
+  );

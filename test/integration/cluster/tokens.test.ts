@@ -350,3 +350,20 @@ long(lanScenario)(
     }
   },
 );
+
+long(lanScenario)("a node links from another IP address, which no option names", async (place) => {
+  const env = withToken(newToken());
+  const [m1, m2, m3] = (await Lan.make(place, 3)).machines;
+  const common = [...standalone, "--requirepass", password];
+  const flags = [...common, "--dir", "moving", "--join", m1.address];
+  const first = await m1.serve([...common, "--dir", "m1", "--init", "yes"], { env });
+  const moving = await m2.serve(flags, { env });
+  const client = await first.connect({ password });
+  await until("two voters", async () => (await client.ask("RAFT.INFO")).includes("num_voting_nodes:2"));
+  moving.child.kill("SIGKILL");
+  await moving.child.exited;
+  await m3.serve(flags, { env });
+  // The majority needs the node that has moved.
+  await until("a write", async () => (await client.ask("SET", "key", "1")) === "OK");
+  await until("the new address", async () => (await client.ask("RAFT.INFO")).includes(m3.host));
+});

@@ -1,5 +1,5 @@
 // The `ts-*` options as logged commands see them. Both sources are replicated settings: the value from CONFIG SET, and without one the
-// leader's own value, which it has written to the log (node/leader-options.ts).
+// leader's own value, which it has written to the log (node/limits/leader-options.ts).
 
 import { type SeriesOptionName, timeSeriesOptions } from "../config/time-series-options.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";

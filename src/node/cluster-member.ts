@@ -34,10 +34,10 @@ import { followOptions, tlsPortOf, transportOptionsOf } from "./configured.ts";
 import { DataLoading, type LoadingStatus } from "./replica/data-loading.ts";
 import { describeMember } from "./membership/cluster-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import { HaltRecovery } from "./halt-recovery.ts";
+import { HaltRecovery } from "./repair/halt-recovery.ts";
 import { ApplyGuard } from "./replica/apply-guard.ts";
 import { ApplyLag } from "./replica/apply-lag.ts";
-import { LeaderLimits } from "./leader-limits.ts";
+import { LeaderLimits } from "./limits/leader-limits.ts";
 import { CatchUp } from "./followers/catch-up.ts";
 import { FollowerReads } from "./followers/follower-reads.ts";
 import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
@@ -58,7 +58,7 @@ import {
 import { allowedLevel } from "./membership/feature-level.ts";
 import { MemberReactions } from "./member-reactions.ts";
 import { RoleAnnouncer } from "./role-announcer.ts";
-import { OwnSettings } from "./own-settings.ts";
+import { OwnSettings } from "./jobs/own-settings.ts";
 import type { ProxyOrigin } from "../forwarding/proxy-origin.ts";
 import type { ProxyTarget } from "../forwarding/proxy-target.ts";
 import { ReadIndexService } from "./followers/read-index-service.ts";
@@ -74,8 +74,8 @@ import { EntryGate } from "./space/entry-gate.ts";
 import { StaleReads } from "./followers/stale-reads.ts";
 import { startRaft } from "./replica/start-raft.ts";
 import { StateMachine } from "./replica/state-machine.ts";
-import { StoppedScripts } from "./stopped-scripts.ts";
-import { Ticks } from "./ticks.ts";
+import { StoppedScripts } from "./limits/stopped-scripts.ts";
+import { Ticks } from "./jobs/ticks.ts";
 import type { UnheardAnswers } from "../forwarding/unheard-answers.ts";
 import { WriteTrace } from "./requests/write-trace.ts";
 import { queryDefaultsOf } from "../engine/query-defaults.ts";
@@ -205,7 +205,6 @@ export class ClusterMember {
     const slotsReopened = (): void => this.#slotsReopened();
     this.sharding = new Sharding({ ...options, member: this, linkOptions, slotsReopened });
     this.#roleAnnouncer = new RoleAnnouncer(this, logger);
-    this.#reactions = this.#newReactions();
     this.compactor = newCompactor(this, options);
     this.archiver = newArchiver(this, options);
     this.lending = new SnapshotLending({ ...options, member: this });
@@ -216,6 +215,7 @@ export class ClusterMember {
     this.followerReads = new FollowerReads(this, clock);
     this.catchUp = new CatchUp({ ...options, member: this });
     this.readIndexService = new ReadIndexService(this, clock, () => this.sharding.lostShards.isHolding);
+    this.#reactions = this.#newReactions();
     followOptions(config, this.raft, linkOptions);
     onLinkRulesChanged(config, (problemOf) => this.#closeLinks(problemOf));
   }
@@ -229,7 +229,6 @@ export class ClusterMember {
   #newReactions(): MemberReactions {
     return new MemberReactions(this, {
       ...this.#options,
-      limits: this.limits,
       dataLoading: this.#dataLoading,
       changed: () => this.#changed(),
     });

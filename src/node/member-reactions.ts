@@ -1,18 +1,13 @@
 // Passes events on to the parts of a cluster member, in a fixed order: entries were applied, a snapshot was loaded, time has passed.
 
-import { awaitedNodes } from "./membership/copies.ts";
+import { memberJobs } from "./jobs/member-jobs.ts";
+import { Scheduler } from "./jobs/scheduler.ts";
 import { RemovalCheck } from "./membership/removal-check.ts";
-import { awaitedText } from "../resp/witness-errors.ts";
 import { CommitAnnouncer } from "./replica/commit-announcer.ts";
 import type { DataLoading } from "./replica/data-loading.ts";
-import type { LeaderLimits } from "./leader-limits.ts";
-import { LostSubscribers } from "./lost-subscribers.ts";
-import { raiseLevel } from "./membership/feature-level.ts";
 import { LeaderPriority } from "./membership/leader-priority.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { type LoadedState, type Loading, loadState, type PrepareTier } from "./replica/state-loader.ts";
-import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
-import { DeletedFiles } from "./space/deleted-files.ts";
 import { UndecodableValues } from "./replica/undecodable-values.ts";
 import { UsersInForce } from "./replica/users-in-force.ts";
 import type { LogIndex } from "../raft/types.ts";
@@ -21,7 +16,6 @@ import type { StorageError } from "../storage/errors.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 
 export interface MemberReactionsOptions extends ClusterMemberOptions {
-  readonly limits: LeaderLimits;
   readonly dataLoading: DataLoading;
   /** The member's disposition may have changed. */
   readonly changed: () => void;
@@ -36,30 +30,22 @@ export class MemberReactions {
   readonly #member: ClusterMember;
   readonly #options: MemberReactionsOptions;
   readonly #users: UsersInForce;
-  readonly #slowDiskHandover: SlowDiskHandover;
-  readonly #deletedFiles: DeletedFiles;
-  readonly #lostSubscribers: LostSubscribers;
+  readonly #scheduler: Scheduler;
   readonly #commitAnnouncer: CommitAnnouncer;
   /** This node has caught up since its start, in a shard with slots: a new shard gets older users from the others. */
   #hasServed = false;
   /** Null unless the node has halted at its own snapshot. */
   #undecodable: UndecodableValues | null = null;
-  /** The last warning about the nodes that the cluster waits for. */
-  #awaitedText = "";
 
   constructor(member: ClusterMember, options: MemberReactionsOptions) {
     this.#member = member;
     this.#options = options;
     this.#users = new UsersInForce({ ...options.files, ...options.events, logger: options.logger });
-    this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: member.replica });
     this.leaderPriority = new LeaderPriority({ ...options, member });
     this.removalCheck = new RemovalCheck({ ...options, member, removed: () => options.events.removed() });
-    this.#deletedFiles = new DeletedFiles({
-      ...options,
-      member,
-      failed: (error) => options.events.failed(error),
-    });
-    this.#lostSubscribers = new LostSubscribers(member);
+    const { leaderPriority, removalCheck } = this;
+    const jobs = memberJobs({ ...options, member, leaderPriority, removalCheck });
+    this.#scheduler = new Scheduler([{ tick: () => this.#followLoading() }, ...jobs], () => member.isStopped);
     this.#commitAnnouncer = new CommitAnnouncer(options.clock, member.replica);
   }
 
@@ -108,7 +94,7 @@ export class MemberReactions {
   /** As `ReplicaEvents.applied`. */
   applied(index: LogIndex, tookMs: number): void {
     const member = this.#member;
-    const { changed, dataLoading, limits } = this.#options;
+    const { changed, dataLoading } = this.#options;
     member.compactor.triggers.applied(tookMs);
     if (member.trace.isOn) member.trace.mark("applied", index);
     member.administration.applied(index);
@@ -123,13 +109,8 @@ export class MemberReactions {
     member.catchUp.applied();
     if (member.disposition === "wait") changed();
     member.space.applied();
-    // A witness compacts so often that it cannot wait for a tick.
-    if (member.witness !== null) return void (member.compactor.triggers.isLogLong && member.compactor.poll());
     member.memory.applied();
-    limits.poll();
-    member.sharding.poll();
-    member.indexing.poll();
-    member.archiver?.poll();
+    this.#scheduler.applied();
   }
 
   /** As `ReplicaEvents.restored`. */
@@ -154,73 +135,20 @@ export class MemberReactions {
 
   /** The periodic work of all parts except the replica. */
   tick(): void {
-    const member = this.#member;
-    const { config } = this.#options;
-    if (member.raft.canServe)
-      for (const requester of member.blocked.takeGone()) member.replica.forget(requester);
-    member.lag.update();
-    if (
-      !this.#hasServed &&
-      member.replica.stateMachine.isLoaded &&
-      !member.replica.stateMachine.isWithinEntry
-    )
-      this.#followUsers();
-    member.reports.tick();
-    member.progress.tick();
-    member.unheard.retry();
-    member.copyWaits.check();
-    this.#deletedFiles.poll();
-    if (member.isStopped) return;
-    member.space.tick();
-    if (member.witness === null) this.#tickWithData();
-    else member.witness.poll();
-    this.#warnOfAwaited();
-    this.removalCheck.tick();
-    member.reachability.tick();
-    raiseLevel(member, this.#options);
-    member.followerReads.checkTimeouts(config.get("proxy-response-timeout"));
-    member.proxyOrigin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
-    member.proxyTarget.checkHeld(config.get("leader-wait-timeout"));
-    member.proxyTarget.dropStranded(config.get("election-timeout") / 4);
-    member.administration.tick();
-    member.haltRecovery.poll();
-    member.valueRepair.poll();
+    this.#scheduler.tick();
+  }
+
+  #followLoading(): void {
+    const { isLoaded, isWithinEntry } = this.#member.replica.stateMachine;
+    if (!this.#hasServed && isLoaded && !isWithinEntry) this.#followUsers();
     if (this.#undecodable?.isDropped === true) this.#dropValues(this.#undecodable);
-    member.ownSettings.poll();
-    if (member.witness === null) this.leaderPriority.tick();
-    member.voterCount.tick();
-    member.compactor.tick();
-    member.lending.tick();
-    member.exchange.sources.poll();
     this.#options.dataLoading.report(this.loading?.readBytes ?? 0);
-    member.archiver?.poll();
-    member.checkpoint.look();
   }
 
   /** A witness has got the state of a data node. */
   fetched(): void {
     this.#followUsers();
     this.#member.catchUp.applied();
-  }
-
-  #tickWithData(): void {
-    const member = this.#member;
-    member.memory.tick();
-    this.#options.limits.poll();
-    member.sharding.poll();
-    member.indexing.poll();
-    member.tiering.poll();
-    this.#slowDiskHandover.tick();
-    this.#lostSubscribers.poll();
-    member.slowWitnesses.tick();
-  }
-
-  #warnOfAwaited(): void {
-    const awaited = awaitedNodes(this.#member, this.#options);
-    const text = awaited.length === 0 ? "" : awaitedText(awaited);
-    if (text !== "" && text !== this.#awaitedText)
-      this.#options.logger.warning(`The cluster cannot serve: ${text}; see vlot doctor`);
-    this.#awaitedText = text;
   }
 
   #followUsers(): void {

@@ -312,7 +312,7 @@ export const innerRooms: Readonly<Record<string, readonly string[]>> = {
   "node/followers": ["requests", "replica"],
   "node/tier": ["status.ts"],
   "node/snapshots": ["requests", "replica", "tier"],
-  "node/repair": ["requests", "replica", "snapshots", "tier", "cluster-member.ts", "halt-recovery.ts"],
+  "node/repair": ["requests", "replica", "snapshots", "tier", "cluster-member.ts"],
   "node/space": ["requests", "replica", "snapshots", "cluster-member.ts"],
   "node/archiving": ["replica", "snapshots", "tier"],
   "node/membership": ["requests", "configured.ts"],

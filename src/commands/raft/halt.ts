@@ -1,5 +1,5 @@
 // RAFT.SKIP, by which an operator has all replicas leave out a command that crashes them, and RAFT.HALT, by which nodes ask each other
-// about such a command (node/halt-recovery.ts).
+// about such a command (node/repair/halt-recovery.ts).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { ApplyState, SkipRequest } from "../../engine/ports/halt-port.ts";

@@ -2,6 +2,7 @@
 // change passes it on too, so all shards converge even if the shard where the change was made is gone. A shard without slots also
 // gets the cluster-wide options, once.
 
+import { Backoff } from "../../base/backoff.ts";
 import { ruleLevels } from "../../base/level-rules.ts";
 import { inheritArgs } from "../../commands/server/settings.ts";
 import { type CallOutcome } from "../../engine/slots/call-outcome.ts";
@@ -39,9 +40,8 @@ interface SyncState {
   /** Since when the shard has been behind, on the monotonic clock; null until an attempt has failed. */
   behindMs: number | null;
   hasWarned: boolean;
+  readonly backoff: Backoff;
 }
-
-const retryMs = 500;
 /** Before a shard of an older build is asked again. */
 const olderRetryMs = 10_000;
 /** A warning is logged when a shard has had outdated users for this long. */
@@ -49,6 +49,7 @@ const warningMs = 10_000;
 
 /** One for each member. */
 export class DefinitionGossip {
+  readonly #beginBackoff = new Backoff("call");
   readonly #options: DefinitionGossipOptions;
   readonly #syncs = new Map<ShardId, SyncState>();
   #term = 0;
@@ -109,6 +110,7 @@ export class DefinitionGossip {
         revision: 0,
         hasOptions: false,
         isBusy: false,
+        backoff: new Backoff("call"),
         isOlder: false,
         behindMs: null,
         hasWarned: false,
@@ -124,7 +126,7 @@ export class DefinitionGossip {
     const { clock, commands, member } = this.#options;
     this.#isBeginning = true;
     askAs(ownClientOf(member), commands, { args: [defineCommand.name, "begin"], dbIndex: 0 }, () => {
-      clock.after(retryMs, () => (this.#isBeginning = false));
+      clock.after(this.#beginBackoff.failed(), () => (this.#isBeginning = false));
       clock.endOfTurn(() => this.poll());
     });
   }
@@ -142,7 +144,7 @@ export class DefinitionGossip {
     sync.isBusy = true;
     calls.relay({ shardId: id, args }, (answer, failures) => {
       sync.hasOptions ||= answer !== null || failures.some(isOfOlderBuild);
-      clock.after(sync.hasOptions ? 0 : retryMs, () => {
+      clock.after(sync.backoff.pauseAfter(sync.hasOptions), () => {
         sync.isBusy = false;
         this.poll();
         synced();
@@ -163,8 +165,7 @@ export class DefinitionGossip {
       if (answer !== null) Object.assign(sync, { revision, behindMs: null, hasWarned: false });
       else this.#warn(id, sync);
       if (answer !== null || isOlder) this.#options.synced();
-      const pauseMs = sync.isOlder ? olderRetryMs : retryMs;
-      clock.after(answer === null ? pauseMs : 0, () => {
+      clock.after(sync.isOlder ? olderRetryMs : sync.backoff.pauseAfter(answer !== null), () => {
         sync.isBusy = false;
         this.poll();
       });
@@ -179,7 +180,7 @@ export class DefinitionGossip {
       sync,
       `some users are restricted to databases, which needs feature level ${ruleLevels.restrictsDatabases}; upgrade it`,
     );
-    this.#options.clock.after(retryMs, () => {
+    this.#options.clock.after(sync.backoff.failed(), () => {
       sync.isBusy = false;
       this.poll();
     });

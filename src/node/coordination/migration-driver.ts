@@ -2,6 +2,7 @@
 // essential state is in the logs; this class only caches it.
 
 import { assert } from "../../base/assert.ts";
+import { Backoff } from "../../base/backoff.ts";
 import { migratingFeeds } from "../../shard-entries/migrating-feeds.ts";
 import { encodeAccept } from "../../shard-entries/accept-codec.ts";
 import {
@@ -58,13 +59,13 @@ interface SplitPiece {
   readonly after: Progress;
 }
 
-const retryMs = 50;
 const freeingMs = 2;
 /** Each missed answer takes as long as connecting to all of the target's nodes. */
 const missedAnswersMax = 20;
 
 /** One for each outgoing migration, while this node leads. */
 export class MigrationDriver {
+  readonly #backoff = new Backoff("awaited");
   readonly id: string;
   /** The target cannot take the slots yet. */
   isHeldUp = false;
@@ -164,7 +165,7 @@ export class MigrationDriver {
         return this.#free(shard, outgoing);
       case "wait":
         this.#targetStatus = null;
-        return this.#options.after(retryMs, this.#next);
+        return this.#retry();
     }
   }
 
@@ -173,7 +174,12 @@ export class MigrationDriver {
     this.go();
   };
 
+  #retry(): void {
+    this.#options.after(this.#backoff.failed(), this.#next);
+  }
+
   #write(args: readonly [SourceWord, ...string[]]): void {
+    this.#backoff.reset();
     this.#options.write([migrationEntryCommand.name, ...args], this.#next);
   }
 
@@ -181,8 +187,7 @@ export class MigrationDriver {
     // Until expired keys are freed, they exist for some operations and not for others.
     if (word === "accept" && this.#options.keyspace().isBehind)
       return this.#options.after(freeingMs, this.#next);
-    if (word === "accept" && this.#options.lacksDefinitions?.(outgoing) === true)
-      return this.#options.after(retryMs, this.#next);
+    if (word === "accept" && this.#options.lacksDefinitions?.(outgoing) === true) return this.#retry();
     const args = orCorrupt(() => this.#argsOf(word, shard, outgoing));
     if (args instanceof CorruptValueError) return this.#cancel(args);
     if (args === null) return this.#options.after(0, this.#next);
@@ -191,7 +196,7 @@ export class MigrationDriver {
     const answered = (answer: string | null): void => {
       this.#receive(answer);
       if (--open > 0) return;
-      if (this.#targetStatus === null) this.#options.after(retryMs, this.#next);
+      if (this.#targetStatus === null) this.#retry();
       else this.#next();
     };
     this.#options.tell(outgoing, [migrationEntryCommand.name, word, this.id, ...args], answered);

@@ -2,6 +2,7 @@
 // is fenced, so that no command is in progress at that moment.
 
 import { assert } from "../../base/assert.ts";
+import { Backoff } from "../../base/backoff.ts";
 import { quoteArgument, quoted } from "../../base/quoting.ts";
 import { slotsOfCall } from "../../engine/slots/ownership.ts";
 import type { OutgoingMigration } from "../../shard-state/migration.ts";
@@ -31,13 +32,13 @@ export interface OutgoingMigrationsOptions extends Pick<
 
 /** Migrations whose keys are copied at the same time. */
 const copyingMax = 2;
-const retryMs = 50;
 const lockPollMs = 2;
 const changesMax = 5000;
 const freeingDelayMsMax = 60_000;
 const freeingPollMs = 200;
 
 export class OutgoingMigrations {
+  readonly #backoff = new Backoff("awaited");
   readonly #options: OutgoingMigrationsOptions;
   readonly #drivers = new Map<string, MigrationDriver>();
   readonly #pool = new ConnectionPool();
@@ -175,7 +176,7 @@ export class OutgoingMigrations {
       this.#isConfirming = false;
       if (isConfirmed) this.#term = currentTerm;
       this.#seenRevision = -1;
-      this.#options.clock.after(isConfirmed ? 0 : retryMs, () => this.poll());
+      this.#options.clock.after(this.#backoff.pauseAfter(isConfirmed), () => this.poll());
     });
   }
 
@@ -211,7 +212,8 @@ export class OutgoingMigrations {
         logger.verbose(`Slots: ${args.slice(1, 3).join(" ")}`);
         askAs(ownClientOf(member), commands, { args, dbIndex: 0 }, (answer) => {
           // The log takes no entries now, because the disk is full or no majority answers.
-          if (answer.kind === "error") clock.after(retryMs, later(done));
+          const pauseMs = this.#backoff.pauseAfter(answer.kind !== "error");
+          if (pauseMs > 0) clock.after(pauseMs, later(done));
           else later(done)();
         });
       },

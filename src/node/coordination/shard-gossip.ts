@@ -2,6 +2,7 @@
 // change. Shards use gossip to redirect clients and to address migrations. A shard with stale gossip sends a client to an old owner, which
 // redirects it again.
 
+import { Backoff } from "../../base/backoff.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import { settingsArgs } from "../../commands/server/settings.ts";
 import { witnessCountOf } from "../../raft/types.ts";
@@ -30,10 +31,6 @@ export interface ShardGossipOptions extends Pick<ShardEnvironment, "clock"> {
   readonly member: DescribedMember & Pick<ShardMember, "disposition">;
 }
 
-/** A shard that has yet to enter the sharded cluster, or is down, is retried with a growing delay. */
-const retryMsMin = 20;
-const retryMsMax = 500;
-
 /** An entry for a remote shard's log. */
 interface GossipEntry {
   readonly about: ShardId;
@@ -49,7 +46,7 @@ interface SentGossip {
   /** The content of the last entry about each shard. */
   readonly gossip: Map<ShardId, string>;
   isBusy: boolean;
-  retryMs: number;
+  readonly backoff: Backoff;
 }
 
 /** Keeps the other shards informed, as long as this node leads. */
@@ -77,7 +74,12 @@ export class ShardGossiper {
     const tlsPorts = member.members.map(({ id }) => member.tlsPortOf(id));
     const ownState = `${level} ${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
     for (const id of shard.remoteShards.keys()) {
-      const sent = this.#sent.get(id) ?? { state: "", gossip: new Map(), isBusy: false, retryMs: retryMsMin };
+      const sent = this.#sent.get(id) ?? {
+        state: "",
+        gossip: new Map(),
+        isBusy: false,
+        backoff: new Backoff("call"),
+      };
       this.#sent.set(id, sent);
       const witnesses = witnessWords(member, id);
       const state = `${ownState} ${witnesses.length}`;
@@ -115,8 +117,7 @@ export class ShardGossiper {
       const unsent = gossip.filter(({ about, content }) => sent.gossip.get(about) !== content);
       this.#send(id, sent, unsent, (isDelivered) => {
         sent.state = isDelivered ? state : "";
-        sent.retryMs = isDelivered ? retryMsMin : Math.min(2 * sent.retryMs, retryMsMax);
-        this.#options.clock.after(isDelivered ? 0 : sent.retryMs, () => {
+        this.#options.clock.after(sent.backoff.pauseAfter(isDelivered), () => {
           sent.isBusy = false;
           this.poll();
         });

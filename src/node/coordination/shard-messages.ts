@@ -1,6 +1,7 @@
 // Relays the messages that clients publish on this shard to all other shards, in their order and never twice. The leader sends them.
 // From feature level 15 on they are numbered and every replica keeps the newest, so the next leader sends those again and none is lost.
 
+import { Backoff } from "../../base/backoff.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { messagesCommand, spreadCommand } from "../../shard-entries/spreading.ts";
@@ -36,6 +37,7 @@ interface Outbox {
   calledMs: number | null;
   /** The last call has failed. */
   isSilent: boolean;
+  readonly backoff: Backoff;
 }
 
 /** Limits for one entry in a remote shard's log. */
@@ -44,7 +46,6 @@ const entryLimits = { count: 1000, bytes: 1024 * 1024 } as const;
 const outboxLimits = { count: 500_000, bytes: 64 * 1024 * 1024 } as const;
 /** What every replica keeps for the next leader. */
 const recentLimits = { count: 10_000, bytes: 4 * 1024 * 1024 } as const;
-const retryMs = 50;
 
 export class ShardMessages {
   readonly #options: ShardMessagesOptions;
@@ -140,6 +141,7 @@ export class ShardMessages {
           droppedBefore: dropped?.get(id),
           calledMs: null,
           isSilent: false,
+          backoff: new Backoff("awaited"),
         };
         this.#outboxes.set(id, outbox);
         this.#options.clock.endOfTurn(() => this.#send(id));
@@ -169,7 +171,8 @@ export class ShardMessages {
         outbox.calledMs = null;
         outbox.isSilent = answer === null;
         if (answer !== null || !isNumbered) outbox.messages.remove(sent);
-        if (outbox.isSilent) clock.after(retryMs, () => this.#send(id));
+        const pauseMs = outbox.backoff.pauseAfter(!outbox.isSilent);
+        if (pauseMs > 0) clock.after(pauseMs, () => this.#send(id));
         else this.#send(id);
         this.poll();
       },

@@ -1,6 +1,7 @@
 // While this node leads, sends the other shards how many clients of this shard subscribe to each channel and pattern, so that their PUBLISH
 // can count them. A new leader sends all totals, and from then on those that change.
 
+import { Backoff } from "../../base/backoff.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { type RemoteCount, remoteKinds } from "../../keyspace/remote-subscribers.ts";
@@ -32,9 +33,8 @@ interface Receiver {
   calledMs: number | null;
   /** The last call has failed. */
   isSilent: boolean;
+  readonly backoff: Backoff;
 }
-
-const retryMs = 500;
 
 export class SubscriberGossip {
   readonly #options: SubscriberGossipOptions;
@@ -92,7 +92,13 @@ export class SubscriberGossip {
     for (const id of this.#receivers.keys()) if (!shard.remoteShards.has(id)) this.#receivers.delete(id);
     for (const id of shard.remoteShards.keys()) {
       if (!this.#receivers.has(id) && rulesAt(levelOfShard(keyspace, id)).countsRemoteSubscribers)
-        this.#receivers.set(id, { index: 0, changed: noNames(), calledMs: null, isSilent: false });
+        this.#receivers.set(id, {
+          index: 0,
+          changed: noNames(),
+          calledMs: null,
+          isSilent: false,
+          backoff: new Backoff("call"),
+        });
       const receiver = this.#receivers.get(id);
       if (receiver === undefined) continue;
       for (const kind of remoteKinds) for (const name of changed[kind]) receiver.changed[kind].add(name);
@@ -123,7 +129,8 @@ export class SubscriberGossip {
         receiver.calledMs = null;
         if (this.#receivers.get(shardId) === receiver) this.poll();
       };
-      if (receiver.isSilent) clock.after(retryMs, resume);
+      const pauseMs = receiver.backoff.pauseAfter(!receiver.isSilent);
+      if (pauseMs > 0) clock.after(pauseMs, resume);
       else resume();
     });
   }

@@ -5,6 +5,7 @@
 //   it has left a cluster, and has none       it takes that place too, whenever they call
 //   it has keys                               it reports two clusters, until the operator ends one of them
 
+import { Backoff } from "../../base/backoff.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
@@ -35,10 +36,9 @@ export interface LostPlaceOptions {
   readonly node: PlaceTaker;
 }
 
-const retryMs = 200;
-
 /** One for each node. */
 export class LostPlace {
+  readonly #backoff = new Backoff("call");
   readonly calls: ForeignCalls;
 
   readonly #options: LostPlaceOptions;
@@ -111,7 +111,7 @@ export class LostPlace {
       this.#warn(`Not joined yet: ${reason}`);
       this.#timer = this.calls.dismisses(call, refusals)
         ? clock.after(callWaitMs, () => this.begin())
-        : clock.after(retryMs, () => this.#join(this.calls.fromOwnCluster ?? call));
+        : clock.after(this.#backoff.failed(), () => this.#join(this.calls.fromOwnCluster ?? call));
     });
   }
 

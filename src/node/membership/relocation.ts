@@ -12,6 +12,7 @@
 // When all nodes have moved at once no address in the log leads anywhere. Then the option `join` may name new ones:
 // whoever is asked to list a node elsewhere also tries it there, though it may know no leader to pass the wish on to.
 
+import { Backoff } from "../../base/backoff.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
@@ -51,11 +52,11 @@ export interface RelocationOptions {
   readonly links: TransportOptions;
 }
 
-const retryMs = 500;
 /** Two nodes that swap their addresses need less time, in election timeouts. */
 const swapTimeouts = 5;
 
 export class Relocation {
+  readonly #backoff = new Backoff("call");
   readonly #options: RelocationOptions;
   /** Runs while the node is not listed where it is. */
   #timer: Timer | null = null;
@@ -146,7 +147,7 @@ export class Relocation {
       logger.notice(`This node's address changed from ${old} to ${wanted}; notifying the cluster`);
     }
     // Not at once the first time, as this is called in the middle of things.
-    this.#timer ??= clock.after(before === "" ? 0 : retryMs, () => {
+    this.#timer ??= clock.after(this.#backoff.pauseAfter(before === ""), () => {
       this.#timer = null;
       this.#ask();
       this.look();

@@ -26,6 +26,7 @@
 //
 // When nobody can commit it, as when two of three nodes are damaged, all wait: nothing is lost, and nothing is invented.
 
+import { Backoff } from "../../base/backoff.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Random } from "../../base/random.ts";
@@ -71,10 +72,9 @@ export interface ReplacementEvents {
   useDisk(work: () => void): void;
 }
 
-const retryMs = 500;
-
 /** Asks until the node is replaced, for ever if need be; then calls one of its events, once. `stop` ends it. */
 export class Replacement {
+  readonly #backoff = new Backoff("call");
   readonly #options: ReplacementOptions;
   readonly #divergedPath: string;
   #note: ReplacementNote;
@@ -199,7 +199,7 @@ export class Replacement {
       );
     }
     this.#lastReason = result.reason;
-    this.#timer = this.#options.clock.after(retryMs, () => this.#ask());
+    this.#timer = this.#options.clock.after(this.#backoff.failed(), () => this.#ask());
   }
 
   #makeWay(): void {

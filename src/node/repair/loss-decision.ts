@@ -5,7 +5,7 @@
 // and counts among them.
 
 import { type CommandPosition, isAfter, type LogIndex, type NodeId } from "../../raft/types.ts";
-import type { MemberState } from "../halt-recovery.ts";
+import type { MemberState } from "./halt-recovery.ts";
 
 export interface LossQuestion {
   readonly leaderId: NodeId;

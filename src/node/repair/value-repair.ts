@@ -7,6 +7,7 @@
 //
 // Otherwise the keys stay corrupt, and the node serves the others. docs/internals/safety.md has the argument.
 
+import { Backoff } from "../../base/backoff.ts";
 import type { Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
@@ -16,7 +17,7 @@ import type { CommandPosition, LogIndex, Member, NodeId } from "../../raft/types
 import { DiskError, failureOf } from "../../storage/disk/disk.ts";
 import { LogDamagedError, StorageError } from "../../storage/errors.ts";
 import type { ClusterMember } from "../cluster-member.ts";
-import type { MemberState } from "../halt-recovery.ts";
+import type { MemberState } from "./halt-recovery.ts";
 import { CommandFailure, commandText, type NamedCommand } from "../replica/command-failure.ts";
 import { planForSkips } from "../replica/skipped-commands.ts";
 import type { CallingNode } from "../requests/node-call.ts";
@@ -38,9 +39,8 @@ export interface ValueRepairOptions extends CallingNode, StateRebuildOptions {
   readonly events: { failed(error: Error): void };
 }
 
-/** The pause after an attempt, which doubles while attempts load a state in vain. */
-const retryMs = 200;
-const retryMsMax = 60_000;
+/** How often a halted leader asks whether a member with the value has come back. */
+const sourcePollMs = 200;
 /** In election timeouts: how long a halted leader waits for a member that may have the value. */
 const patience = 10;
 /** With more failures during one halt, all corrupt keys are declared lost: each failure costs a replay. */
@@ -57,7 +57,8 @@ export class ValueRepair {
   #isRunning = false;
   #timer: Timer | null = null;
   #nextMs = 0;
-  #pauseMs = retryMs;
+  /** Only attempts that load a state in vain count as failures. */
+  readonly #backoff = new Backoff("load");
   /** Doubles, because a member with much data and one that has lost power are both silent. */
   #createMsMax = firstCreateMsMax;
   /** When the present halt was noticed; null without one. */
@@ -141,7 +142,7 @@ export class ValueRepair {
     this.#task?.cancel();
     this.#task = null;
     this.#isRunning = false;
-    this.#pauseMs = retryMs;
+    this.#backoff.reset();
     this.#blockedIndex = Infinity;
   }
 
@@ -163,7 +164,7 @@ export class ValueRepair {
     if (corruption === null || this.#haltedMs !== null) return;
     const { command, keys, page } = corruption;
     this.#haltedMs = clock.monotonicMs();
-    this.#pauseMs = retryMs;
+    this.#backoff.reset();
     this.#failures = keys === null ? [{ index: command.index, position: command.position, page }] : [];
     const subject = command.position === 0 ? `the entry at log index ${command.index}` : commandText(command);
     logger.warning(
@@ -185,7 +186,7 @@ export class ValueRepair {
     }
     this.#hasFailed = this.#options.member.tiering.corruption.keys.length > 0;
     this.#isRunning = false;
-    this.#nextMs = clock.monotonicMs() + this.#pauseMs;
+    this.#nextMs = clock.monotonicMs() + this.#backoff.pauseMs;
   }
 
   *#repair(): Task<void> {
@@ -255,7 +256,7 @@ export class ValueRepair {
     } finally {
       failureOf(() => disk.remove(path));
     }
-    this.#pauseMs = Math.min(2 * this.#pauseMs, retryMsMax);
+    this.#backoff.failed();
     logger.warning(`Could not copy the state of ${name}: ${problem}`);
     return false;
   }
@@ -264,7 +265,7 @@ export class ValueRepair {
   *#rebuild(path: string | null, before: BeforeEntry | null, source: string): Task<FailedCommand | boolean> {
     const { logger, member } = this.#options;
     const rebuild = new StateRebuild(this.#options);
-    this.#pauseMs = Math.min(2 * this.#pauseMs, retryMsMax);
+    this.#backoff.failed();
     try {
       yield* rebuild.load(path);
       const outcome = yield* rebuild.catchUp(before);
@@ -305,7 +306,7 @@ export class ValueRepair {
       isDecided = yield* this.#decide(last, keys)
     ) {
       if (this.#hasWaited || this.#hasNewSource || this.#options.member.raft.role !== "leader") return false;
-      yield* this.#pause(retryMs);
+      yield* this.#pause(sourcePollMs);
     }
     return true;
   }

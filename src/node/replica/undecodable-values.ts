@@ -1,5 +1,5 @@
 // A snapshot with right checksums may hold a value that cannot be decoded, through a bug that every replica has. The node then halts, as at
-// a command that crashes it, until it gets a member's state or an operator has the value dropped (node/halt-recovery.ts).
+// a command that crashes it, until it gets a member's state or an operator has the value dropped (node/repair/halt-recovery.ts).
 //
 // The drop is a skip of position 0 in the entry after the snapshot. Only nodes with a snapshot of that index continue from their own; the
 // others take such a node's state, so all replicas lose the key at the same index.

@@ -96,11 +96,16 @@ export class Indexing {
 
   /** To be called when entries have been applied, and periodically. */
   poll(): void {
-    const { indexFiles, keyspace } = this.#options;
-    const isNeeded = this.isActive || this.#isAwaited || indexFiles?.hasFiles === true;
-    if (!isNeeded && keyspace().definitions.count("index") === 0) return;
+    if (!this.isInUse) return;
     this.#admittedCount = 0;
     this.#continue();
+  }
+
+  /** There are indexes, or what is left of them. */
+  get isInUse(): boolean {
+    const { indexFiles, keyspace } = this.#options;
+    const hasRemains = this.isActive || this.#isAwaited || indexFiles?.hasFiles === true;
+    return hasRemains || keyspace().definitions.count("index") > 0;
   }
 
   /** Whether a leader must hold the request. The wait ends before a follower that has forwarded the request would time out. */

@@ -15,6 +15,7 @@
 // three times: the one in force, the next, and one that comes in; plus one for each follower that is being sent an older one,
 // and those that clients read (snapshot-lending.ts). Sizes are looked at with each tick: what is written between two comes on top.
 
+import { Backoff } from "../../base/backoff.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import { humanBytes } from "../../base/numbers/human-bytes.ts";
@@ -77,9 +78,6 @@ interface Making {
 const keptBehindFraction = 4;
 const keptFactorMax = 2;
 const heldFactor = 4;
-/** The delay before a retry, which doubles with each failure. */
-const firstRetryMs = 1000;
-const retryMsMax = 60_000;
 /** Writes that lack disk space wait for so many retries of a snapshot that nearly fits, because they would take its space. */
 const awaitedRetriesMax = 2;
 const awaitedFitMin = 0.9;
@@ -102,7 +100,7 @@ export class Compactor {
   #waiting: { readonly index: LogIndex; readonly done: Done }[] = [];
   #created = 0;
   #last: { readonly tookSeconds: number; readonly atSeconds: number } | null = null;
-  #failures = 0;
+  readonly #backoff = new Backoff("save");
   #retryAtMs = 0;
   /** The `DiskSpace.fit` from which a snapshot that has lacked space is tried again at once. */
   #retryFit = Infinity;
@@ -159,7 +157,7 @@ export class Compactor {
   get isBusy(): boolean {
     const { clock, space } = this.#options;
     const isRetried =
-      this.#failures <= awaitedRetriesMax &&
+      this.#backoff.failureCount <= awaitedRetriesMax &&
       clock.monotonicMs() < this.#retryAtMs &&
       space.fit >= awaitedFitMin;
     return (
@@ -180,7 +178,7 @@ export class Compactor {
 
   /** Whether the last attempt succeeded; true before the first. */
   get isLastGood(): boolean {
-    return this.#failures === 0;
+    return this.#backoff.failureCount === 0;
   }
 
   /** Has a snapshot made that covers everything applied so far; `done` is told once it is in force. */
@@ -399,7 +397,7 @@ export class Compactor {
     this.#holdsWrites = false;
     replica.stateMachine.savedRevision = making.revision;
     this.#created++;
-    this.#failures = 0;
+    this.#backoff.reset();
     this.#retryAtMs = 0;
     const index = this.#coveredIndex;
     if (index >= (this.#deletedIndex ?? 0)) this.#deletedIndex = null;
@@ -475,8 +473,7 @@ export class Compactor {
     const making = this.#making;
     this.#making = null;
     this.#holdsWrites = false;
-    const pauseMs = Math.min(firstRetryMs * 2 ** this.#failures, retryMsMax);
-    this.#failures++;
+    const pauseMs = this.#backoff.failed();
     this.#retryAtMs = clock.monotonicMs() + pauseMs;
     const fit = making?.fit ?? space.fit;
     this.#retryFit = lacksSpace ? Math.min(2 * fit, fit < 1 ? 1 : Infinity) : Infinity;

@@ -152,8 +152,8 @@ export class SnapshotExchange implements SnapshotHost {
     try {
       incoming = (yield* this.#merged(received)) ?? received;
       const prepare: PrepareTier = (keyspace, head) => member.tiering.prepare(keyspace, head);
+      const mayGoOn = (): boolean => member.stateRelease.makeSpace();
       const outcome = yield* callback<LoadedState | Error>((done) => {
-        const mayGoOn = (): boolean => member.stateRelease.makeSpace();
         loading = loadState({ ...this.#options, prepare, mayGoOn }, incoming.path, done);
       });
       loading = null;

@@ -115,10 +115,18 @@ export class MemorySpace {
     this.#options.memoryGauge?.collectGarbage();
   }
 
-  /** Entries have been applied. Cheap, except every few milliseconds on a node that has less than some gigabytes left. */
+  /** Less than some gigabytes are left, so `sample` has to follow applied entries. */
+  get isLimited(): boolean {
+    return this.growthBytes < Infinity;
+  }
+
+  /** Entries have been applied, so the next tick measures. */
   applied(): void {
     this.#isStale = true;
-    if (this.growthBytes === Infinity) return;
+  }
+
+  /** Measures the process, unless that was done a few milliseconds ago. */
+  sample(): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#sampledMs < sampleIntervalMs) return;
     this.#sampledMs = nowMs;

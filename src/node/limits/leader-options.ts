@@ -1,23 +1,23 @@
 // Some options decide the results of logged commands, so all replicas need the same values. A leader writes its own values to the log
 // whenever the replicated ones differ.
 
-import type { LevelRules } from "../base/level-rules.ts";
-import { limitsArgs, limitsCommand } from "../commands/server/limits.ts";
-import { settingsArgs, settingsCommand } from "../commands/server/settings.ts";
-import { streamSettingsArgs, streamSettingsCommand } from "../commands/streams/settings.ts";
-import type { Config } from "../config/config.ts";
-import type { OptionName } from "../config/options.ts";
-import { timeSeriesOptions } from "../config/time-series-options.ts";
-import type { DataCommand } from "../engine/command.ts";
-import { ownWrite } from "../engine/requests/own-call.ts";
-import { leaderSettingOf } from "../engine/series-options.ts";
-import type { Keyspace } from "../keyspace/keyspace.ts";
-import { areSameLimits, type Limits } from "../keyspace/limits.ts";
+import type { LevelRules } from "../../base/level-rules.ts";
+import { limitsArgs, limitsCommand } from "../../commands/server/limits.ts";
+import { settingsArgs, settingsCommand } from "../../commands/server/settings.ts";
+import { streamSettingsArgs, streamSettingsCommand } from "../../commands/streams/settings.ts";
+import type { Config } from "../../config/config.ts";
+import type { OptionName } from "../../config/options.ts";
+import { timeSeriesOptions } from "../../config/time-series-options.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import { ownWrite } from "../../engine/requests/own-call.ts";
+import { leaderSettingOf } from "../../engine/series-options.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { areSameLimits, type Limits } from "../../keyspace/limits.ts";
 import {
   areSameStreamSettings,
   nodeBytesCeiling,
   type StreamSettings,
-} from "../values/stream/stream-settings.ts";
+} from "../../values/stream/stream-settings.ts";
 import type { EvictionOptions } from "./eviction.ts";
 
 /** Options that one command writes to the log together. */

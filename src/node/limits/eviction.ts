@@ -10,16 +10,16 @@
 // it is applied. Other clients' reads at the leader do not wait. A follower does not say for whom it reads, so all its reads do.
 // Neither does the coordinator of a command on several shards, which also ends each write with such a read (cross-shard/eviction-waits.ts).
 
-import { evictCommand, evictionOf } from "../commands/server/eviction.ts";
-import { ownWrite } from "../engine/requests/own-call.ts";
-import { AccessFrequency } from "../keyspace/access-frequency.ts";
-import { chooseVictims, type EvictionPolicy, type Victims } from "../keyspace/eviction.ts";
-import type { Limits } from "../keyspace/limits.ts";
-import { excessBytes, hasEvictableKeys, mayEvict } from "../keyspace/memory-limit.ts";
-import type { LogIndex } from "../raft/types.ts";
-import type { ClusterMember } from "./cluster-member.ts";
-import type { ClusterMemberOptions } from "./member-options.ts";
-import { Request, type Requester } from "../engine/requests/request.ts";
+import { evictCommand, evictionOf } from "../../commands/server/eviction.ts";
+import { ownWrite } from "../../engine/requests/own-call.ts";
+import { AccessFrequency } from "../../keyspace/access-frequency.ts";
+import { chooseVictims, type EvictionPolicy, type Victims } from "../../keyspace/eviction.ts";
+import type { Limits } from "../../keyspace/limits.ts";
+import { excessBytes, hasEvictableKeys, mayEvict } from "../../keyspace/memory-limit.ts";
+import type { LogIndex } from "../../raft/types.ts";
+import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMemberOptions } from "../member-options.ts";
+import { Request, type Requester } from "../../engine/requests/request.ts";
 
 export interface EvictionOptions extends Pick<ClusterMemberOptions, "clock" | "config" | "random"> {
   readonly member: Pick<ClusterMember, "disposition" | "level" | "replica" | "rules">;

@@ -9,13 +9,13 @@
 // makes nobody wait longer than a node at work would. What it is good for: nothing is in the processor's caches when an idle
 // process wakes, so a tick that finds nothing to do takes 0.5 ms, and three nodes would have 30 of them a second.
 
-import type { Clock, Timer } from "../base/clock.ts";
-import type { Logger } from "../base/logger.ts";
-import type { Config } from "../config/config.ts";
-import type { HeartbeatThread } from "../peer/heartbeats/heartbeat-thread.ts";
-import { noNode } from "../raft/types.ts";
-import type { ClusterMember } from "./cluster-member.ts";
-import { Defragmentation } from "./replica/defragmentation.ts";
+import type { Clock, Timer } from "../../base/clock.ts";
+import type { Logger } from "../../base/logger.ts";
+import type { Config } from "../../config/config.ts";
+import type { HeartbeatThread } from "../../peer/heartbeats/heartbeat-thread.ts";
+import { noNode } from "../../raft/types.ts";
+import type { ClusterMember } from "../cluster-member.ts";
+import { Defragmentation } from "../replica/defragmentation.ts";
 
 /** The member whose work is looked at. */
 export type TickingMember = Pick<

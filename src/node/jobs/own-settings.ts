@@ -3,14 +3,15 @@
 // It writes a value whenever the applied state has another one, so the value is right again after a restart.
 // Builds from feature level 5 on store settings whose names they do not know, and ignore them.
 
-import { settingsArgs } from "../commands/server/settings.ts";
-import { pauseSettingOf } from "../keyspace/expiry-pause.ts";
-import { announcementPrefix, formatAnnounced } from "../shard-state/client-address.ts";
-import type { ClusterMember } from "./cluster-member.ts";
-import { announcedOf, announcingOptions } from "./configured.ts";
-import type { ClusterMemberOptions } from "./member-options.ts";
-import { buildingSettingOf, prioritySettingOf } from "./membership/leader-priority.ts";
-import { type LeadingMember, ownClientOf, writeAs } from "../engine/requests/own-call.ts";
+import { Backoff } from "../../base/backoff.ts";
+import { settingsArgs } from "../../commands/server/settings.ts";
+import { pauseSettingOf } from "../../keyspace/expiry-pause.ts";
+import { announcementPrefix, formatAnnounced } from "../../shard-state/client-address.ts";
+import type { ClusterMember } from "../cluster-member.ts";
+import { announcedOf, announcingOptions } from "../configured.ts";
+import type { ClusterMemberOptions } from "../member-options.ts";
+import { buildingSettingOf, prioritySettingOf } from "../membership/leader-priority.ts";
+import { type LeadingMember, ownClientOf, writeAs } from "../../engine/requests/own-call.ts";
 
 type PublishingMember = Pick<
   ClusterMember,
@@ -25,10 +26,8 @@ export interface OwnSettingsOptions extends Pick<
   readonly member: PublishingMember;
 }
 
-/** After a write has failed. */
-const retryMs = 1000;
-
 export class OwnSettings {
+  readonly #backoff = new Backoff("call");
   readonly #options: OwnSettingsOptions;
   /** By name; "" is the same as none. */
   readonly #wanted = new Map<string, string>();
@@ -90,8 +89,9 @@ export class OwnSettings {
       submitProxied: member.followerReads.submit.bind(member.followerReads),
     };
     writeAs(node, commands, settingsArgs(differing.flat()), (error) => {
-      this.#nextWriteMs = error === null ? 0 : clock.monotonicMs() + retryMs;
-      clock.after(error === null ? 0 : retryMs, () => this.poll());
+      const pauseMs = this.#backoff.pauseAfter(error === null);
+      this.#nextWriteMs = clock.monotonicMs() + pauseMs;
+      clock.after(pauseMs, () => this.poll());
     });
   }
 }

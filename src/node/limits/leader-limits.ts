@@ -1,15 +1,15 @@
 // What a leader does about the limits on memory, disk space and work. It writes them to the log (leader-options.ts), has keys evicted, and
 // refuses writes before they reach the log when their refusal is already certain.
 
-import { humanBytes } from "../base/numbers/human-bytes.ts";
-import type { Limits } from "../keyspace/limits.ts";
-import { hasEvictableKeys, isOutOfMemory, usedMemory } from "../keyspace/memory-limit.ts";
+import { humanBytes } from "../../base/numbers/human-bytes.ts";
+import type { Limits } from "../../keyspace/limits.ts";
+import { hasEvictableKeys, isOutOfMemory, usedMemory } from "../../keyspace/memory-limit.ts";
 import { Eviction, type EvictionOptions } from "./eviction.ts";
 import { LeaderOptions, limitOptions, seriesOptions, streamOptions } from "./leader-options.ts";
-import type { ClusterMemberOptions } from "./member-options.ts";
-import type { Request } from "../engine/requests/request.ts";
-import { admitWrite, refusalWhenFull, refusalWithoutSpace } from "./requests/write-admission.ts";
-import { diskOf, GrowthLimit, type GrowthLimitOptions, memoryOf } from "./space/growth-limit.ts";
+import type { ClusterMemberOptions } from "../member-options.ts";
+import type { Request } from "../../engine/requests/request.ts";
+import { admitWrite, refusalWhenFull, refusalWithoutSpace } from "../requests/write-admission.ts";
+import { diskOf, GrowthLimit, type GrowthLimitOptions, memoryOf } from "../space/growth-limit.ts";
 
 export type LeaderLimitsOptions = EvictionOptions &
   GrowthLimitOptions &
@@ -28,6 +28,8 @@ export class LeaderLimits {
   /** Whether the last log line reported full memory, and when the next line is allowed. */
   #isReportedFull = false;
   #nextReportMs = 0;
+  /** The last term in which `poll` ran while this node served. Before that, the limits may be those of a follower. */
+  #polledTerm = 0;
 
   constructor(options: LeaderLimitsOptions) {
     this.#options = options;
@@ -42,8 +44,17 @@ export class LeaderLimits {
     ];
   }
 
-  /** To be called when entries have been applied, and periodically. */
+  /** Whether `maxmemory` is set, disks or memory are within some gigabytes of being full, or that is not known yet. */
+  get areInUse(): boolean {
+    const { raft, space } = this.#options.member;
+    if (this.#polledTerm !== raft.currentTerm || this.#limits.configured.memoryBytes > 0) return true;
+    return Math.min(space.growthBytes, this.diskGrowth.growthBytes, this.memoryGrowth.growthBytes) < Infinity;
+  }
+
+  /** To be called periodically, and after applied entries on a leader while the limits are in use. */
   poll(): void {
+    const { disposition, raft } = this.#options.member;
+    if (disposition === "serve") this.#polledTerm = raft.currentTerm;
     this.#replicateOptions();
     this.eviction.poll(this.#usable);
     this.#report();

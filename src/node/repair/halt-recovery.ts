@@ -8,19 +8,19 @@
 // No acknowledged write is lost by the skip of a command. A write is acknowledged only by a node that has applied it, and the skip is refused if any
 // member has applied the command or may have. The commands after it were committed and never answered: they are applied now.
 
-import type { Clock } from "../base/clock.ts";
-import type { Logger } from "../base/logger.ts";
-import { applyStateOf, skipArgs } from "../commands/raft/halt.ts";
-import type { Config } from "../config/config.ts";
-import { formatAddress } from "../config/parse-value.ts";
-import type { ApplyState, HaltPort, SkipRequest } from "../engine/ports/halt-port.ts";
-import type { Network } from "../peer/connection.ts";
-import { isAfter, type LogIndex, type Member, type NodeId } from "../raft/types.ts";
-import { errors } from "../resp/errors.ts";
-import { haltErrors } from "../resp/halt-errors.ts";
-import type { ClusterMember } from "./cluster-member.ts";
-import { askLeader, callNode, replyOf } from "./requests/node-call.ts";
-import type { Done } from "../engine/requests/request.ts";
+import type { Clock } from "../../base/clock.ts";
+import type { Logger } from "../../base/logger.ts";
+import { applyStateOf, skipArgs } from "../../commands/raft/halt.ts";
+import type { Config } from "../../config/config.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import type { ApplyState, HaltPort, SkipRequest } from "../../engine/ports/halt-port.ts";
+import type { Network } from "../../peer/connection.ts";
+import { isAfter, type LogIndex, type Member, type NodeId } from "../../raft/types.ts";
+import { errors } from "../../resp/errors.ts";
+import { haltErrors } from "../../resp/halt-errors.ts";
+import type { ClusterMember } from "../cluster-member.ts";
+import { askLeader, callNode, replyOf } from "../requests/node-call.ts";
+import type { Done } from "../../engine/requests/request.ts";
 
 export interface HaltRecoveryOptions {
   readonly config: Config;

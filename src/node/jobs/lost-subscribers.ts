@@ -1,10 +1,10 @@
 // A leader clears the replicated subscriber counts of nodes that it cannot reach, and of those that are no members. A node that was
 // only cut off reports its counts again when it applies that entry (server/messaging/subscriber-reports.ts).
 
-import { subscribersCommand } from "../commands/pubsub/reporting.ts";
-import { ownWrite } from "../engine/requests/own-call.ts";
-import { gatewayIdMin } from "../keyspace/subscriber-counts.ts";
-import type { ClusterMember } from "./cluster-member.ts";
+import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
+import { ownWrite } from "../../engine/requests/own-call.ts";
+import { gatewayIdMin } from "../../keyspace/subscriber-counts.ts";
+import type { ClusterMember } from "../cluster-member.ts";
 
 type ClearingMember = Pick<ClusterMember, "disposition" | "id" | "replica" | "transport">;
 

@@ -2,17 +2,17 @@
 // them out of the log, and any node refuses them as reads, so that a client that retries cannot keep the cluster busy. Calls that are
 // in the log already are refused by the replicas (commands/scripting/run.ts).
 
-import type { Clock } from "../base/clock.ts";
-import type { Logger } from "../base/logger.ts";
-import { refusalOfCalls } from "../engine/call-refusal.ts";
-import type { Call } from "../engine/call.ts";
-import type { ScriptStops } from "../engine/execution-events.ts";
-import { refusedAfterStopMs } from "../commands/scripting/run.ts";
-import { scriptIdOf } from "../commands/scripting/script-id.ts";
-import type { CommandTable } from "../engine/table.ts";
-import type { Config } from "../config/config.ts";
-import type { Keyspace } from "../keyspace/keyspace.ts";
-import { scriptErrors } from "../resp/script-errors.ts";
+import type { Clock } from "../../base/clock.ts";
+import type { Logger } from "../../base/logger.ts";
+import { refusalOfCalls } from "../../engine/call-refusal.ts";
+import type { Call } from "../../engine/call.ts";
+import type { ScriptStops } from "../../engine/execution-events.ts";
+import { refusedAfterStopMs } from "../../commands/scripting/run.ts";
+import { scriptIdOf } from "../../commands/scripting/script-id.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import type { Config } from "../../config/config.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { scriptErrors } from "../../resp/script-errors.ts";
 
 export interface StoppedScriptsOptions {
   readonly clock: Pick<Clock, "monotonicMs">;

@@ -25,6 +25,7 @@ import { failover, restart } from "./parts/recovery.ts";
 import { redisReplica } from "./parts/redis-replica.ts";
 import { replicated } from "./parts/replicated.ts";
 import { shardPipelines } from "./parts/shard-pipelines.ts";
+import { fewClients } from "./parts/few-clients.ts";
 import { help, type Options, optionsFrom, type Report, type Section } from "./parts/options.ts";
 import { backlogCapacity } from "./parts/backlog-capacity.ts";
 import { backlogSpeed } from "./parts/backlog-speed.ts";
@@ -39,6 +40,7 @@ import { witness } from "./parts/witness.ts";
 const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>> = {
   applications,
   values: largeValues,
+  "few-clients": fewClients,
   promised,
   grid,
   commands,

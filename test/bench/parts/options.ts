@@ -11,6 +11,8 @@ export const sections = {
   applications:
     "scripts, large values, BullMQ and more beside Redis 8.8 and Valkey 9.1; status 1 when a limit is missed",
   values: "peak memory while large values are overwritten or evicted; status 1 when a limit is missed",
+  "few-clients":
+    "latency of one and of eight clients, also after a start and a failover, and the CPU time of lock scripts",
   promised: "what must hold of three nodes beside redis-server; status 1 when a limit is missed",
   grid: "SET and GET with 1, 50, 200 clients and pipelines of 1, 16, 64 requests",
   commands: "INCR, LPUSH, ZADD, HSET, reads and writes mixed, values of 4 and 64 kB",

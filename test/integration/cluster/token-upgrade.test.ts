@@ -1,4 +1,4 @@
-// A cluster of 0.17 with passwords is upgraded and gets a token, and then another, by the steps of docs/security.md.
+// A cluster of 0.17 with passwords is upgraded and gets a token, and then another, by the steps of docs/reference/security.md.
 
 import { expect } from "bun:test";
 import { writeFileSync } from "node:fs";

@@ -69,30 +69,22 @@ export function encodeFrame(
   fields: readonly HeaderField[],
   body: readonly Uint8Array[],
 ): readonly Uint8Array[] {
-  const head = packHeader(fields, framePrefixBytes);
-  let sizeBytes = head.length;
-  for (let i = 0; i < body.length; i++) sizeBytes += body[i]!.length;
-  head.writeUInt32LE(sizeBytes - lengthFieldBytes, 0);
-  head[8] = type;
-  head[9] = frameVersion;
-  head.writeUInt16LE(head.length - framePrefixBytes, 10);
-  let checksum = crc32(head, checksumStart, head.length);
-  for (let i = 0; i < body.length; i++) checksum = crc32(body[i]!, 0, body[i]!.length, checksum);
-  head.writeUInt32LE(checksum, 4);
-  if (body.length === 0) return [head];
-  return sizeBytes <= joinBytesMax ? [joined(head, body, sizeBytes)] : [head, ...body];
-}
-
-/** As `Buffer.concat`, which takes 40 us in place of one where it is called only now and then. */
-function joined(head: Uint8Array, body: readonly Uint8Array[], sizeBytes: number): Uint8Array {
-  const whole = Buffer.allocUnsafe(sizeBytes);
-  whole.set(head);
-  let offset = head.length;
-  for (let i = 0; i < body.length; i++) {
-    whole.set(body[i]!, offset);
-    offset += body[i]!.length;
+  let bodyBytes = 0;
+  for (let i = 0; i < body.length; i++) bodyBytes += body[i]!.length;
+  const joinedBytes = bodyBytes <= joinBytesMax ? bodyBytes : 0;
+  const first = packHeader(fields, framePrefixBytes, joinedBytes);
+  const headBytes = first.length - joinedBytes;
+  first.writeUInt32LE(headBytes + bodyBytes - lengthFieldBytes, 0);
+  first[8] = type;
+  first[9] = frameVersion;
+  first.writeUInt16LE(headBytes - framePrefixBytes, 10);
+  let checksum = crc32(first, checksumStart, headBytes);
+  for (let i = 0, offset = headBytes; i < body.length; offset += body[i++]!.length) {
+    checksum = crc32(body[i]!, 0, body[i]!.length, checksum);
+    if (joinedBytes > 0) first.set(body[i]!, offset);
   }
-  return whole;
+  first.writeUInt32LE(checksum, 4);
+  return joinedBytes === bodyBytes ? [first] : [first, ...body];
 }
 
 /** One frame that came in. The parser reuses a single object: it is valid until the next call into the parser. */

@@ -14,11 +14,11 @@ const fieldsMax = 15;
 /** The longest header there can be: every field a float. */
 export const headerBytesMax = 1 + fieldsMax * 9;
 
-/** Encodes `fields` after `reserve` bytes of room whose content is arbitrary. The result is the caller's. */
-export function packHeader(fields: readonly HeaderField[], reserve: number): Buffer {
+/** Encodes `fields` between `reserve` and `bodyBytes` bytes whose content is arbitrary. The result is the caller's. */
+export function packHeader(fields: readonly HeaderField[], reserve: number, bodyBytes: number = 0): Buffer {
   const count = fields.length;
   assert(count <= fieldsMax, "a frame header has at most 15 fields");
-  let sizeBytes = reserve + 1;
+  let sizeBytes = reserve + 1 + bodyBytes;
   for (let i = 0; i < count; i++) sizeBytes += fieldBytes(fields[i] as HeaderField);
   const bytes = Buffer.allocUnsafe(sizeBytes);
   bytes[reserve] = 0x90 | count;

@@ -188,7 +188,11 @@ export class GatewayService {
   repliesWritten(): void {
     if (this.#hasPublished) this.#pump(false);
     this.#hasPublished = false;
-    this.poll();
+    const state = this.#member?.replica.stateMachine;
+    const isPlain = state?.keyspace.shard === null && state.keyspace.subscribers.isEmpty && this.#wasAlone;
+    if (isPlain && this.#sessions.size === 0 && this.#tickets.areBound)
+      this.#backlog.aloneIndex = state.appliedIndex;
+    else this.poll();
   }
 
   /** As `AppliedChangesOptions.published`. */

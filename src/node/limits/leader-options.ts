@@ -18,6 +18,7 @@ import {
   nodeBytesCeiling,
   type StreamSettings,
 } from "../../values/stream/stream-settings.ts";
+import type { StateMachine } from "../replica/state-machine.ts";
 import type { EvictionOptions } from "./eviction.ts";
 
 /** Options that one command writes to the log together. */
@@ -28,6 +29,8 @@ interface OptionGroup<Values> {
   readonly command: DataCommand;
   configured(config: Config): Values;
   areReplicated(values: Values, keyspace: Keyspace): boolean;
+  /** Is another value whenever the replicated options may have changed. */
+  versionIn(stateMachine: StateMachine): unknown;
   argsOf(values: Values): readonly string[];
 }
 
@@ -43,6 +46,7 @@ export const limitOptions: OptionGroup<Limits> = {
     return { memoryBytes, evicts, scriptSteps: config.get("script-max-steps") };
   },
   areReplicated: (values, { limits }) => areSameLimits(values, limits),
+  versionIn: ({ keyspace }) => keyspace.limits,
   argsOf: limitsArgs,
 };
 
@@ -57,6 +61,7 @@ export const streamOptions: OptionGroup<StreamSettings> = {
     idempotencyRecordsMax: config.get("stream-idmp-maxsize"),
   }),
   areReplicated: (values, { streamSettings }) => areSameStreamSettings(values, streamSettings),
+  versionIn: ({ keyspace }) => keyspace.streamSettings,
   argsOf: streamSettingsArgs,
 };
 
@@ -71,6 +76,7 @@ export const seriesOptions: OptionGroup<readonly (readonly [name: string, text: 
       return [leaderSettingOf(row.name), text === row.default ? "" : text];
     }),
   areReplicated: (pairs, { settings }) => pairs.every((pair) => (settings.get(pair[0]) ?? "") === pair[1]),
+  versionIn: ({ settingsRevision }) => settingsRevision,
   argsOf: (pairs) => settingsArgs(pairs.flat()),
 };
 
@@ -81,8 +87,8 @@ export class LeaderOptions<Values> {
   readonly #member: EvictionOptions["member"];
   /** The newest values that are proposed but not yet applied; null if there are none. */
   #proposed: Values | null = null;
-  /** The applied index at which the replicated values were last found equal to `configured`, so that not every write compares them. */
-  #equalAtIndex = -1;
+  /** The version of the replicated values that was last found equal to `configured`, so that not every write compares them. */
+  #equalVersion: unknown = null;
 
   constructor(group: OptionGroup<Values>, { config, member }: Pick<EvictionOptions, "config" | "member">) {
     this.#group = group;
@@ -93,7 +99,7 @@ export class LeaderOptions<Values> {
         const values = group.configured(config);
         if (group.argsOf(values).join() === group.argsOf(this.configured).join()) return;
         this.configured = values;
-        this.#equalAtIndex = -1;
+        this.#equalVersion = null;
       });
     }
   }
@@ -102,9 +108,10 @@ export class LeaderOptions<Values> {
   replicate(): void {
     const member = this.#member;
     const { stateMachine } = member.replica;
-    if (stateMachine.appliedIndex === this.#equalAtIndex || this.#proposed === this.configured) return;
+    const version = this.#group.versionIn(stateMachine);
+    if (version === this.#equalVersion || this.#proposed === this.configured) return;
     if (this.#proposed === null && this.#group.areReplicated(this.configured, stateMachine.keyspace))
-      this.#equalAtIndex = stateMachine.appliedIndex;
+      this.#equalVersion = version;
     else if (member.disposition === "serve" && member.rules[this.#group.rule]) this.#propose(this.configured);
   }
 

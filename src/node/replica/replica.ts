@@ -30,6 +30,7 @@ import { Fullness } from "./fullness.ts";
 import { HardStateWriter } from "./hard-state-writer.ts";
 import { GroupCommit } from "../requests/group-commit.ts";
 import { Intake } from "../requests/intake.ts";
+import { LeaderRoutine } from "./leader-routine.ts";
 import type { LogRoom } from "./log-room.ts";
 import { LogSync } from "./log-sync.ts";
 import { LogTime } from "./log-time.ts";
@@ -78,6 +79,7 @@ export class Replica {
   readonly #runner: EntryRunner;
   readonly #applier: Applier;
   readonly #receiver: EntryReceiver;
+  readonly #routine: LeaderRoutine;
   #turnScheduled = false;
   /** The term that this node leads, 0 while it leads none. */
   #ledTerm: Term = 0;
@@ -95,6 +97,7 @@ export class Replica {
 
   constructor(options: ReplicaOptions) {
     this.raft = options.raft;
+    this.#routine = new LeaderRoutine(options.raft);
     this.log = options.log;
     this.stateMachine = options.stateMachine;
     this.guard = options.guard;
@@ -114,7 +117,7 @@ export class Replica {
       fsync: this.#config.watch("log-fsync"),
       events: {
         stable: () => this.#handleReady(),
-        stableLater: () => this.#turn(),
+        stableLater: () => this.#synced(),
         failed: (error) => this.#fail(error),
       },
     });
@@ -399,12 +402,23 @@ export class Replica {
     this.#turn();
   };
 
+  /** A leader's own sync mostly ends before that of a follower, and then nothing follows from it. */
+  #synced(): void {
+    const { log, raft, stateMachine } = this;
+    const isAwaitingOthers =
+      raft.commitIndex === stateMachine.appliedIndex && raft.commitIndex < log.lastIndex;
+    const isIdle = !raft.hasReady && !this.#hasWaiting && log.durableIndex === log.lastIndex;
+    if (this.#ledTerm === 0 || !isAwaitingOthers || !isIdle) this.#turn();
+  }
+
   #turn(): void {
     if (this.#hasFailed()) return;
     // For the reason for which they were refused, which may be gone.
     this.#proposer.answerRefusedWrites();
     this.#fullness.look();
     this.reads.start(!this.#fullness.refusesWrites);
+    const { lastIndex } = this.log;
+    const { appliedIndex } = this.stateMachine;
     this.#proposer.flush();
     this.#handleReady();
     this.#applier.prefetch();
@@ -414,7 +428,10 @@ export class Replica {
     // Reads that had to wait for those before them may start now.
     const hasAnswered = this.reads.answer(this.#fullness.error);
     if (this.reads.isBehind || (hasAnswered && this.#intake.hasReads)) this.#schedule();
-    this.#events.repliesWritten();
+    // The turn in which a new entry commits does this.
+    const hasOnlyProposed =
+      this.log.lastIndex > lastIndex && !hasAnswered && this.raft.commitIndex === appliedIndex;
+    if (!hasOnlyProposed) this.#events.repliesWritten();
     this.groupCommit.answered(this.stateMachine.appliedIndex);
     if (!this.#space.isTight) this.log.prepareAhead();
   }
@@ -438,9 +455,12 @@ export class Replica {
     const raft = this.raft;
     if (!raft.hasReady) return;
     while (raft.hasReady && !this.#stopped) {
-      this.#handleOne(raft.ready());
+      const ready = raft.ready();
+      this.#routine.note(ready);
+      this.#handleOne(ready);
       if (raft.room !== this.#room.room) raft.setRoom(this.#room.room, this.#clock.monotonicMs());
     }
+    if (this.#routine.takeIsUnchanged(this.isThrottled)) return;
     this.#noticeSavingVote();
     this.#noticeRole();
     this.#events.changed();

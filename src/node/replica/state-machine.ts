@@ -69,6 +69,8 @@ export class StateMachine {
   isLoaded = true;
   /** The keyspace's revision at the last snapshot. Later changes are only in the log. */
   savedRevision = 0;
+  /** How often the replicated settings have changed in this process. */
+  settingsRevision = 0;
   /** Null on a state machine that forwards no writes. */
   passed: Pick<LoggedOutcomes, "hasRun" | "node" | "replyTo"> | null = null;
   /** The same for writes from other shards. */
@@ -98,7 +100,11 @@ export class StateMachine {
 
   constructor(commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.#commands = commands;
-    this.#events = events;
+    const settingsChanged: ExecutionEvents["settingsChanged"] = (settings) => {
+      this.settingsRevision++;
+      events.settingsChanged(settings);
+    };
+    this.#events = { ...events, settingsChanged };
     this.#execution = this.#newExecution();
   }
 

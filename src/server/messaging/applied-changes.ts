@@ -6,6 +6,7 @@ import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { slotOfName } from "../../shard-state/pins.ts";
 import { KeyWatch } from "./key-watch.ts";
 import { MessageGaps } from "./message-gaps.ts";
@@ -47,6 +48,9 @@ export class AppliedChanges implements MessageSource {
   readonly #shardChannels: ShardChannels;
   readonly #gaps: MessageGaps;
   #hasLeader = false;
+  #hasHadSubscribers = false;
+  /** The state in which the last `poll` found nothing that concerns messages; null if it found something. */
+  #plainState: Keyspace | null = null;
 
   constructor(messaging: Messaging, options: AppliedChangesOptions) {
     const { config, clients } = options;
@@ -87,6 +91,8 @@ export class AppliedChanges implements MessageSource {
 
   /** Without a leader no changes arrive, so the clients' caches are invalidated. */
   leaderChanged(hasLeader: boolean): void {
+    // The node may have left its cluster, whose data must be freed.
+    this.#plainState = null;
     if (this.#hasLeader && !hasLeader) {
       this.#messaging.tracking.changesMissed();
       this.shardChanges.keys.interrupt();
@@ -96,6 +102,7 @@ export class AppliedChanges implements MessageSource {
   }
 
   subscribersChanged(kind: SubscriptionKind, name: string): void {
+    this.#hasHadSubscribers = true;
     this.#reports.changed(kind, name);
     this.shardChanges.subscribersChanged(kind, name);
   }
@@ -133,6 +140,11 @@ export class AppliedChanges implements MessageSource {
   }
 
   poll(): void {
+    const { keyspace } = this.#options.cluster;
+    const isPlain = !this.#hasHadSubscribers && keyspace?.shard === null && keyspace.subscribers.isEmpty;
+    if (isPlain && keyspace === this.#plainState) return this.shardChanges.keys.wake();
+    // Gaps are known only from the first entry on.
+    this.#plainState = isPlain && keyspace.clockMs > 0 ? keyspace : null;
     this.#shardChannels.poll();
     this.#gaps.poll();
     this.#reports.poll();

@@ -4,7 +4,7 @@
 import { Glob } from "bun";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { withinRunner } from "./runtime-settings.ts";
+import { lessCompiling, withinRunner } from "./runtime-settings.ts";
 import { check, nodesFolder, removeFolders, root, tests } from "./stage-commands.ts";
 import { runStages } from "./stages.ts";
 
@@ -94,14 +94,19 @@ const seedsPerBugMax = 200;
 
 const simulate = (args) => check(["test/sim/simulate.ts", ...args], withinRunner);
 
-/** Also the counts of work and allocations. With the sizes of the quick run, and with the optimizing compiler as users have it. */
-function longScenarios() {
+/** Commands, failovers, and the counts of work and allocations run with the compiler as users have it. */
+const withShippedCompiler = /^test\/(commands|server)\/|failover|differential|applications|nemesis|commands/;
+
+/** With the sizes of the quick run. */
+function longScenarios(isShipped) {
   const files = [...new Glob("test/**/*.test.ts").scanSync(root)]
     .filter((file) => /^test\/(integration|commands\/growth|server\/allocation)\//.test(file))
     .filter((file) => !file.includes("/timed/") && /\blong\(/.test(readFileSync(join(root, file), "utf8")))
+    .filter((file) => withShippedCompiler.test(file) === isShipped)
     .sort()
     .map((file) => `./${file}`);
-  return tests("long-scenarios", [...files, "--parallel=3", "--no-isolate"], {
+  return tests(`long-scenarios-${isShipped}`, [...files, "--parallel=3", "--no-isolate"], {
+    ...(isShipped ? {} : lessCompiling),
     LONG_TESTS: "small",
     TMPDIR: nodesFolder,
   });
@@ -119,7 +124,8 @@ const stages = [
   ...Object.entries(runs).map(([name, args]) => ({ name, run: () => simulate(args) })),
   { name: "planted bugs", run: hunt },
   { name: "build", run: () => check(["build.ts"]) },
-  { name: "scenarios", run: longScenarios },
+  { name: "scenarios", run: () => longScenarios(false) },
+  { name: "as shipped", run: () => longScenarios(true) },
 ];
 const isWell = runStages(stages, { print: console.log, nowMs: () => Bun.nanoseconds() / 1e6, leftOut: [] });
 removeFolders();

@@ -59,7 +59,10 @@ function dataJobs(options: MemberJobsOptions): readonly Job[] {
   const lostSubscribers = new LostSubscribers(member);
   return [
     { tick: () => memory.tick(), applied: { isInUse: () => memory.isLimited, run: () => memory.sample() } },
-    polled(limits, () => raft.role === "leader" && limits.areInUse),
+    {
+      tick: () => limits.poll(),
+      applied: { isInUse: () => raft.role === "leader", run: () => limits.applied() },
+    },
     polled(sharding, () => replica.stateMachine.keyspace.shard !== null),
     polled(indexing, () => indexing.isInUse),
     { tick: () => member.tiering.poll() },

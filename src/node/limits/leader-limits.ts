@@ -44,14 +44,20 @@ export class LeaderLimits {
     ];
   }
 
+  /** To be called after applied entries on a leader. */
+  applied(): void {
+    if (this.#areInUse) this.poll();
+    else this.#replicateOptions();
+  }
+
   /** Whether `maxmemory` is set, disks or memory are within some gigabytes of being full, or that is not known yet. */
-  get areInUse(): boolean {
+  get #areInUse(): boolean {
     const { raft, space } = this.#options.member;
     if (this.#polledTerm !== raft.currentTerm || this.#limits.configured.memoryBytes > 0) return true;
     return Math.min(space.growthBytes, this.diskGrowth.growthBytes, this.memoryGrowth.growthBytes) < Infinity;
   }
 
-  /** To be called periodically, and after applied entries on a leader while the limits are in use. */
+  /** To be called periodically. */
   poll(): void {
     const { disposition, raft } = this.#options.member;
     if (disposition === "serve") this.#polledTerm = raft.currentTerm;

@@ -4,7 +4,7 @@
 //   second run   within those entries the marker names each command; the process dies again
 //   third run    the node halts: it applies everything before that command's entry and no more, and still takes part in Raft
 //
-// The halt ends when a skip of the command is committed, or when a snapshot that covers the entry arrives (node/repair/halt-recovery.ts).
+// The halt ends when a skip of the command is committed, or when a snapshot that covers the entry arrives (node/halt-recovery.ts).
 // A node also halts, without any crash, before an entry that needs a corrupt value (node/repair/value-repair.ts).
 
 import type { Logger } from "../../base/logger.ts";
@@ -62,9 +62,7 @@ export class ApplyGuard {
     this.#found = options.applyMarker?.open(options.files.identity) ?? noMarker;
     this.#committed = this.#found.committed ?? { index: 0, term: 0 };
     // Without a record, any command in the log may have been answered.
-    const end = { index: options.files.log.lastIndex + 1, position: 0 };
-    const recorded = this.#found.lastApplied ?? end;
-    this.#lastApplied = isAfter(recorded, end) ? end : recorded;
+    this.#lastApplied = this.#found.lastApplied ?? { index: options.files.log.lastIndex + 1, position: 0 };
   }
 
   /** The command before whose entry this node has halted; null while it applies the log. */
@@ -126,10 +124,12 @@ export class ApplyGuard {
     return isSuspect ? { skipped: [], losses: [], ...plan, watcher: this.#watcher } : plan;
   }
 
-  /** To be called after commands were applied. */
+  /** To be called after commands were applied, and before any of their replies leaves. */
   applied(): void {
     const now = this.#options.stateMachine.lastApplied;
     if (isAfter(now, this.#lastApplied)) this.#lastApplied = now;
+    // The same write covers the entries that come next.
+    if (this.#markedIndex !== 0) this.#mark(now.index);
   }
 
   /** To be called periodically and at an orderly stop: a death between entries is no entry's fault. */
@@ -157,10 +157,7 @@ export class ApplyGuard {
     const begunIndex = stateMachine.appliedIndex + Number(stateMachine.isWithinEntry);
     if (begunIndex > this.#committed.index)
       this.#committed = { index: begunIndex, term: stateMachine.appliedTerm };
-    // Until the next write, the replies of all entries that the marker covers may leave.
-    const end = { index: this.#markedIndex === 0 ? 0 : this.#markedIndex + entriesPerMarker, position: 0 };
-    const lastApplied = isAfter(end, this.#lastApplied) ? end : this.#lastApplied;
-    applyMarker?.write({ index, position, lastApplied, committed: this.#committed });
+    applyMarker?.write({ index, position, lastApplied: this.#lastApplied, committed: this.#committed });
   }
 
   /** False when the marker names a command that the log does not have, as after files were put back from a copy. */

@@ -1,6 +1,7 @@
 // What a damaged node asks of the others, and what it makes of their answers.
 
 import { describe, expect, test } from "bun:test";
+import { Backoff } from "../../../src/base/backoff.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { Config } from "../../../src/config/config.ts";
 import { Replacement } from "../../../src/node/membership/replacement.ts";
@@ -126,7 +127,8 @@ describe("Replacement", () => {
   test("asks those too that join names, but never itself, and nobody twice", () => {
     const scene = new Scene("n1,n3,n4");
     for (const host of ["n1", "n2", "n3", "n4"]) scene.world.listen(host, () => "-LOADING x\r\n");
-    scene.world.run(300);
+    // Until just before the second round.
+    scene.world.run(new Backoff("call").pauseMs - 1);
     expect(scene.world.heard).toEqual([
       `n2: ${scene.request}`,
       `n3: ${scene.request}`,

@@ -407,8 +407,8 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
   peerError(hello: PeerHello): string | null {
     const { life } = this;
     if (hello.process === life.process) return refusals.sameProcess;
-    life.lostPlace.called(hello);
-    if (life.lostPlace.calls.fromOwnCluster !== null) life.opening?.called();
+    life.initGuard.called(hello);
+    if (life.initGuard.calls.fromOwnCluster !== null) life.opening?.called();
     if (this.#member === null) return errors.noCluster;
     const { sharding, transport } = this.#member;
     // Its links are to be checked soon.

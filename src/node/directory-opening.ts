@@ -1,6 +1,6 @@
 // Opens a node's data directory. That reads and checks the whole log, which can take minutes, so it is done in slices between other work:
 // a liveness probe must get its answer meanwhile. Then a node at a new address makes sure that it is no copy (membership/address-claim.ts),
-// and an empty node with `init` waits a moment for the call of an existing cluster (membership/lost-place.ts).
+// and an empty node with `init` waits a moment for the call of an existing cluster (membership/init-guard.ts).
 
 import type { Sliced } from "../base/slices.ts";
 import { DataDirectory } from "../storage/data-directory.ts";

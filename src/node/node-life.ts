@@ -41,7 +41,7 @@ import { rulesAt } from "../base/level-rules.ts";
 import { ClusterClock } from "./agreement/cluster-clock.ts";
 import { copyError, runsAt } from "./membership/address-claim.ts";
 import { type HistoryFault, recordHistoryFault } from "./membership/history-fault.ts";
-import { LostPlace, type PlaceTaker } from "./membership/lost-place.ts";
+import { InitGuard, type PlaceTaker } from "./membership/init-guard.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
 import type { Done } from "../engine/requests/request.ts";
 import { noteDamageAtWork, Replacement } from "./membership/replacement.ts";
@@ -53,7 +53,7 @@ const leaveDelayMs = 300;
 export class NodeLife implements LifePort {
   readonly leaders = new LeaderHistory();
   readonly clock: ClusterClock;
-  readonly lostPlace: LostPlace;
+  readonly initGuard: InitGuard;
   readonly keptFolders: KeptFolders;
   readonly process: string;
 
@@ -88,7 +88,7 @@ export class NodeLife implements LifePort {
       life: {
         isEmpty: () => this.#state === "uninitialized",
         directory: () => this.#directory,
-        calls: () => this.lostPlace.calls,
+        calls: () => this.initGuard.calls,
         useDisk: (work) => this.#useDisk(work),
         created: () => this.#openMember(),
       },
@@ -105,7 +105,7 @@ export class NodeLife implements LifePort {
         this.#archive(this.#standing === "unused" ? "yes" : "no");
       },
     };
-    this.lostPlace = new LostPlace({ ...options, node });
+    this.initGuard = new InitGuard({ ...options, node });
   }
 
   /** The running member; null before this node joins and after it leaves. */
@@ -229,7 +229,7 @@ export class NodeLife implements LifePort {
       this.#openMember();
       return;
     }
-    this.#empty.begin(() => this.lostPlace.begin());
+    this.#empty.begin(() => this.initGuard.begin());
   }
 
   /** Hands leadership to another voter if this node leads and there is one; `done` is called in any case. */
@@ -250,7 +250,7 @@ export class NodeLife implements LifePort {
   /** Stops all work and closes all files; the process may exit. */
   stop(): void {
     this.#opening?.cancel();
-    this.lostPlace.stop();
+    this.initGuard.stop();
     this.keptFolders.stop();
     this.#empty.stop();
     this.#replacement?.stop();
@@ -457,7 +457,7 @@ export class NodeLife implements LifePort {
   }
 
   rejoin(done: Done): void {
-    if (this.#state !== "diverged") return this.lostPlace.rejoin(done);
+    if (this.#state !== "diverged") return this.initGuard.rejoin(done);
     this.#useDisk(() => {
       this.#replacement?.approve();
       this.#state = "replacing";

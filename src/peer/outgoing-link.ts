@@ -30,7 +30,7 @@ import {
 } from "./hello.ts";
 import type { Channel, Hello, PeerAddress } from "./hello.ts";
 import { Link } from "./link.ts";
-import type { Whereabouts } from "./whereabouts.ts";
+import type { MemberAddresses } from "./member-addresses.ts";
 import type { LinkOwner } from "./link.ts";
 import type { PeerTrace } from "./peer-trace.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
@@ -61,7 +61,7 @@ const notYetPrefix = "NOCLUSTER";
 export class OutgoingLink implements HandshakeOwner, LinkOwner {
   readonly channel: Channel;
   readonly #environment: LinkEnvironment;
-  readonly #whereabouts: Whereabouts;
+  readonly #addresses: MemberAddresses;
   readonly #owner: OutgoingOwner;
   /** Of the last attempt. */
   #dialled: PeerAddress;
@@ -94,13 +94,13 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
 
   constructor(
     environment: LinkEnvironment,
-    whereabouts: Whereabouts,
+    addresses: MemberAddresses,
     channel: Channel,
     owner: OutgoingOwner,
   ) {
     this.#environment = environment;
-    this.#whereabouts = whereabouts;
-    this.#dialled = whereabouts.listed;
+    this.#addresses = addresses;
+    this.#dialled = addresses.listed;
     this.channel = channel;
     this.#owner = owner;
     this.#attempt();
@@ -131,16 +131,16 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   }
 
   get #dialsListed(): boolean {
-    return isSameAddress(this.#dialled, this.#whereabouts.listed);
+    return isSameAddress(this.#dialled, this.#addresses.listed);
   }
 
   /**
-   * `whereabouts` has changed. The link stays if it leads to one of the two addresses; else it is made anew at once,
+   * `addresses` has changed. The link stays if it leads to one of the two addresses; else it is made anew at once,
    * without a word to the owner about the end of the old one.
    */
-  whereaboutsChanged(): void {
+  addressesChanged(): void {
     if (this.#stopped) return;
-    const { claimed } = this.#whereabouts;
+    const { claimed } = this.#addresses;
     const isAtClaimed = claimed !== null && isSameAddress(this.#dialled, claimed);
     if (this.#link !== null && (isAtClaimed || this.#dialsListed)) return;
     // An attempt is under way there already.
@@ -200,8 +200,8 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     this.connectOks++;
     this.process = process;
     this.lastFailure = "";
-    this.#whereabouts.isClaimedAnswering = !this.#dialsListed;
-    if (this.#dialsListed) this.#whereabouts.answered(clock.monotonicMs());
+    this.#addresses.isClaimedAnswering = !this.#dialsListed;
+    if (this.#dialsListed) this.#addresses.answered(clock.monotonicMs());
     this.lastConnectedMs = clock.monotonicMs();
     const { frameBytesMax } = options;
     const { trace } = this.#owner;
@@ -230,13 +230,13 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
 
   failed(reason: string): void {
     this.#handshake = null;
-    if (!this.#dialsListed) this.#whereabouts.isClaimedAnswering = false;
+    if (!this.#dialsListed) this.#addresses.isClaimedAnswering = false;
     // An attempt elsewhere could last longer than an empty node at the listed address waits for this link's call.
-    const staysAtListed = this.#isCalling(reason) && !this.#whereabouts.isClaimedAnswering;
+    const staysAtListed = this.#isCalling(reason) && !this.#addresses.isClaimedAnswering;
     this.#triesClaimed = !this.#triesClaimed && !staysAtListed;
     if (reason === refusals.arguments && this.#namesProcess) return this.#attempt(this.#version, false);
     this.lastFailure = reason;
-    if (this.#dialsListed) this.#whereabouts.failed();
+    if (this.#dialsListed) this.#addresses.failed();
     if (reason.startsWith(notYetPrefix)) return this.#notYet(reason);
     this.#demandedLevel = Math.max(this.#demandedLevel, levelDemanded(reason) ?? 0);
     if (this.#offeredLevel > this.#lastOffer) return this.#attempt();
@@ -282,7 +282,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   }
 
   closed(reason: string): void {
-    if (this.#link !== null && this.#dialsListed) this.#whereabouts.answered(this.#link.lastHeardMs);
+    if (this.#link !== null && this.#dialsListed) this.#addresses.answered(this.#link.lastHeardMs);
     this.#link = null;
     this.#state = "disconnected";
     this.#environment.logger.notice(`${this.#name} lost: ${reason}`);
@@ -296,12 +296,12 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   }
 
   get #name(): string {
-    return `Link to node ${this.#whereabouts.listed.id} (${addressText(this.#dialled)}, ${this.channel})`;
+    return `Link to node ${this.#addresses.listed.id} (${addressText(this.#dialled)}, ${this.channel})`;
   }
 
   /** Every attempt begins with the newest version: the other node may have been upgraded since the last one. */
   #attempt(version = peerVersionOf(this.#offeredLevel), namesProcess = true): void {
-    const { listed, claimed, isListedSilent } = this.#whereabouts;
+    const { listed, claimed, isListedSilent } = this.#addresses;
     const { host, port } = this.#triesClaimed && claimed !== null && isListedSilent ? claimed : listed;
     this.#namesProcess = namesProcess && this.#environment.process !== undefined;
     this.#retry = null;
@@ -319,7 +319,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
       version: this.#version,
       clusterId,
       from: nodeId,
-      to: this.#whereabouts.listed.id,
+      to: this.#addresses.listed.id,
       channel,
       ...(address === null ? {} : { address: addressSaid(address, options.tlsPort, channel) }),
       ...(this.#namesProcess ? { process: process!.name, clusterName: options.clusterName } : {}),

@@ -11,7 +11,7 @@ import type { LinkState, OutgoingOwner } from "./outgoing-link.ts";
 import { PeerTrace } from "./peer-trace.ts";
 import { ProxySender } from "./proxy-sender.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
-import { Whereabouts } from "./whereabouts.ts";
+import { MemberAddresses } from "./member-addresses.ts";
 
 /** How the control link to a member fares, for INFO. */
 export interface PeerStatistics {
@@ -46,7 +46,7 @@ export class OutgoingPeer implements OutgoingOwner {
   readonly trace: PeerTrace;
   readonly #proxy: OutgoingLink;
   readonly #environment: LinkEnvironment;
-  readonly #whereabouts: Whereabouts;
+  readonly #addresses: MemberAddresses;
   readonly #owner: PeerOwner;
   #proxySender: ProxySender | null = null;
   /** Other processes with this member's id, and when each was first refused. */
@@ -56,22 +56,22 @@ export class OutgoingPeer implements OutgoingOwner {
 
   constructor(environment: LinkEnvironment, member: Member, owner: PeerOwner) {
     this.#environment = environment;
-    this.#whereabouts = new Whereabouts(environment, member);
+    this.#addresses = new MemberAddresses(environment, member);
     this.#owner = owner;
     this.trace = new PeerTrace(environment.logger, member.id);
-    this.control = new OutgoingLink(environment, this.#whereabouts, "control", this);
-    this.bulk = new OutgoingLink(environment, this.#whereabouts, "bulk", this);
-    this.#proxy = new OutgoingLink(environment, this.#whereabouts, "proxy", this);
+    this.control = new OutgoingLink(environment, this.#addresses, "control", this);
+    this.bulk = new OutgoingLink(environment, this.#addresses, "bulk", this);
+    this.#proxy = new OutgoingLink(environment, this.#addresses, "proxy", this);
   }
 
   /** As the cluster has it. */
   get member(): Member {
-    return this.#whereabouts.listed;
+    return this.#addresses.listed;
   }
 
   /** The cluster has listed the node anew, perhaps at another address. */
   listedAs(member: Member): void {
-    if (this.#whereabouts.list(member)) this.#whereaboutsChanged();
+    if (this.#addresses.list(member)) this.#addressesChanged();
   }
 
   /** Why the sender of `hello` is not taken for this member; null if it is. The rules are in link-admission.ts. */
@@ -81,7 +81,7 @@ export class OutgoingPeer implements OutgoingOwner {
     if (open?.process === process) return null;
     if (open === undefined) {
       if (isSameAddress(claimedAddress(hello) ?? this.member, this.member)) return null;
-      if (this.#whereabouts.isListedSilent) return null;
+      if (this.#addresses.isListedSilent) return null;
       this.heardFrom();
       return refusals.inDoubt(addressText(this.member));
     }
@@ -106,9 +106,9 @@ export class OutgoingPeer implements OutgoingOwner {
 
   /** The node itself says that it is reached at `address`. */
   claims(address: PeerAddress): void {
-    const known = this.#whereabouts.claimed ?? this.member;
-    this.#whereabouts.claimed = address;
-    if (known.host !== address.host || known.port !== address.port) this.#whereaboutsChanged();
+    const known = this.#addresses.claimed ?? this.member;
+    this.#addresses.claimed = address;
+    if (known.host !== address.host || known.port !== address.port) this.#addressesChanged();
   }
 
   /** The node has opened its control link to this one. A leader without a control link to it would soon step down. */
@@ -202,8 +202,8 @@ export class OutgoingPeer implements OutgoingOwner {
     this.#owner.refusedAsDuplicate(address);
   }
 
-  #whereaboutsChanged(): void {
-    for (const link of [this.control, this.bulk, this.#proxy]) link.whereaboutsChanged();
+  #addressesChanged(): void {
+    for (const link of [this.control, this.bulk, this.#proxy]) link.addressesChanged();
     if (this.#proxy.link === null) this.#endRequestsSoon();
   }
 

@@ -20,7 +20,7 @@ import { shardErrors } from "../resp/shard-errors.ts";
 import { withoutRedirection } from "../resp/standalone-errors.ts";
 import type { ClientRouting } from "./client-routing.ts";
 import type { Client } from "./client/client.ts";
-import { ForwardedCall } from "./client/forwarded-call.ts";
+import { SubstituteCall } from "./client/substitute-call.ts";
 import { LeftBehind } from "./client/left-behind.ts";
 import { MemoryChecks } from "./client/memory-checks.ts";
 import { execArgs } from "./client/pipelined-transactions.ts";
@@ -58,7 +58,7 @@ export class DataRouter {
   }
 
   /** `requester` is the client, or what stands for it. */
-  route(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
+  route(client: Client, requester: Client | SubstituteCall, request: Request): boolean {
     const node = this.#node;
     const local = this.#local;
     if (node.isClosing) return false;
@@ -164,7 +164,7 @@ export class DataRouter {
   }
 
   /** This node leads. `isOwn`: the keys are in one of its slots. */
-  #serve(client: Client, requester: Client | ForwardedCall, request: Request, isOwn: boolean): boolean {
+  #serve(client: Client, requester: Client | SubstituteCall, request: Request, isOwn: boolean): boolean {
     const node = this.#local;
     if (node === null || client.pendingProxied > 0) return false;
     const obstacle = (isOwn ? null : this.#shardRefusal(client, request)) ?? obstacleTo(node, request);
@@ -185,7 +185,7 @@ export class DataRouter {
   }
 
   /** Another node of this shard leads. */
-  #forward(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
+  #forward(client: Client, requester: Client | SubstituteCall, request: Request): boolean {
     const node = this.#node;
     // The leader does not know what kind of client it is.
     if (node.remoteShards !== null && this.#isCrossSlot(client, request))
@@ -204,7 +204,7 @@ export class DataRouter {
     return true;
   }
 
-  #holdForLeader(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
+  #holdForLeader(client: Client, requester: Client | SubstituteCall, request: Request): boolean {
     client.wait.isDelayed = true;
     return this.#held.hold(client, sentArgs(requester, request), this.#node.waitRefusal(), request);
   }
@@ -263,7 +263,7 @@ export class DataRouter {
    * Takes or holds a command that is for another shard, or follows such a command. Null for a command that this node's shard handles
    * directly.
    */
-  #takeIntoQueues(client: Client, requester: Client | ForwardedCall, request: Request): boolean | null {
+  #takeIntoQueues(client: Client, requester: Client | SubstituteCall, request: Request): boolean | null {
     const known = this.#queues.size === 0 ? undefined : this.#queues.get(client);
     if (known?.isActive !== true) {
       // A message is relayed, and a script may have to run again elsewhere.
@@ -300,7 +300,7 @@ export class DataRouter {
   }
 
   /** Answers a read from this follower's own data. */
-  #readHere(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
+  #readHere(client: Client, requester: Client | SubstituteCall, request: Request): boolean {
     const startMs = this.#clock.monotonicMs();
     const outcome = this.#local?.answerStale(request) ?? false;
     if (outcome === false) return false;
@@ -312,7 +312,7 @@ export class DataRouter {
   }
 
   /** The answer has been written without the request being under way. */
-  #answered(client: Client, requester: Client | ForwardedCall, request: Request): true {
+  #answered(client: Client, requester: Client | SubstituteCall, request: Request): true {
     this.#held.release(client);
     requester.began(request);
     requester.answered(request);
@@ -341,7 +341,7 @@ function takesOldData({ readOnly }: Client, command: RunnableCommand): boolean {
 }
 
 /** What the client has sent. */
-function sentArgs(requester: Client | ForwardedCall, request: Request): readonly string[] {
-  if (requester instanceof ForwardedCall) return requester.args;
+function sentArgs(requester: Client | SubstituteCall, request: Request): readonly string[] {
+  if (requester instanceof SubstituteCall) return requester.args;
   return requester.transaction.isOpen ? execArgs : request.args;
 }

@@ -20,7 +20,7 @@ import { errorFor, errors } from "../resp/errors.ts";
 import { ClientRouting, isSentinelCommand } from "./client-routing.ts";
 import { CatchUpWaits } from "./client/catch-up-waits.ts";
 import type { Client } from "./client/client.ts";
-import { ForwardedCall, type SentCommand } from "./client/forwarded-call.ts";
+import { SubstituteCall, type SentCommand } from "./client/substitute-call.ts";
 import { type AskLeader, Pause } from "./client/pause.ts";
 import { pendingCount } from "../engine/requests/pending-work.ts";
 import { answerQueued } from "./client/pipelined-transactions.ts";
@@ -175,7 +175,7 @@ export class Router {
   /** Has the leader do what a command of the client stands for. */
   #forward(client: Client, sent: SentCommand, forwarded: Forwarded): boolean {
     const { args, dbIndex = client.dbIndex } = forwarded;
-    const call = new ForwardedCall(client, sent, forwarded, (ended) => this.#node.forget(ended));
+    const call = new SubstituteCall(client, sent, forwarded, (ended) => this.#node.forget(ended));
     return this.#data.route(client, call, Request.take(call, this.#dataCommandOf(args), args, dbIndex));
   }
 

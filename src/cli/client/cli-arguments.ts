@@ -39,7 +39,9 @@ export function cliArguments(args: readonly string[]): CliArguments {
   const { flags } = subcommandFlags("cli", flagWords, known, 0);
   const command = args.slice(at);
   if (node !== null && /^[A-Z][A-Z._]*$/.test(node))
-    throw usageError(`NODE comes before the command, as in: vlot cli 127.0.0.1:6379 ${node}`);
+    throw usageError(
+      `NODE comes before the command, as in: vlot cli 127.0.0.1:6379 ${node}${command.length > 0 ? " ..." : ""}`,
+    );
   if (flags.has("raw") && flags.has("no-raw")) throw usageError("give either --raw or --no-raw", "CONFLICT");
   if (flags.has("stdin") && command.length === 0) throw usageError("-x needs a command");
   // The runtime has put this character in the place of bytes that are not UTF-8.

@@ -10,7 +10,7 @@ import { setClockMsMin } from "./cluster-clock.ts";
 
 /** O(members). A node that has no cluster yet has no problems. */
 export function agreementOf(
-  life: Pick<NodeLife, "clock" | "lostPlace" | "lostWrites" | "state">,
+  life: Pick<NodeLife, "clock" | "initGuard" | "lostWrites" | "state">,
   member: Pick<
     ClusterMember,
     | "awaitedVoterCount"
@@ -23,7 +23,7 @@ export function agreementOf(
     | "rules"
   > | null,
 ): AgreementStatus {
-  const { clock, lostPlace, lostWrites, state } = life;
+  const { clock, initGuard, lostWrites, state } = life;
   const clockSkewMs = clock.skewMs;
   const nowMs = clock.machine.wallMs() - clockSkewMs;
   const { log, stateMachine } = member?.replica ?? {};
@@ -36,7 +36,7 @@ export function agreementOf(
   const holds: Readonly<Record<Problem, boolean>> = {
     diverged: state === "diverged",
     replacing: state === "replacing",
-    "two-clusters": lostPlace.isSecondCluster,
+    "two-clusters": initGuard.isSecondCluster,
     "other-history": member?.members.some(({ id }) => member.reports.history.contradicts(id)) === true,
     "address-taken": takenAddress !== null,
     bootstrapping: awaitedVoterCount > 0,
@@ -50,7 +50,7 @@ export function agreementOf(
     joinRefusal: member?.joinCheck.refusal ?? null,
     unreachedAddress: member?.members.length === 0 ? member.relocation.address : null,
     missingIndex: member?.reports.history.missingIndex ?? 0,
-    foreignCall: member === null ? null : lostPlace.calls.recent,
+    foreignCall: member === null ? null : initGuard.calls.recent,
     ...{ stalledMs, clockSkewMs, timeAheadMs, lostWrites, takenAddress, awaitedVoterCount },
   };
 }

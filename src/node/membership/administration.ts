@@ -25,7 +25,7 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { witnessErrors } from "../../resp/witness-errors.ts";
 import type { Log } from "../../storage/log/log.ts";
 import { ConfirmedAnswers } from "./confirmed-answers.ts";
-import { needOf, type Onlooker, vacancyCount } from "./majority.ts";
+import { needOf, type MemberWithLinks, vacancyCount } from "./majority.ts";
 import type { Done } from "../../engine/requests/request.ts";
 import { preferredSuccessor, type ReplicaState } from "./leader-priority.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
@@ -35,7 +35,7 @@ import { wrongTimeMs } from "../../base/problems.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 
 /** The member that is administered. */
-export interface AdministeredMember extends Onlooker {
+export interface AdministeredMember extends MemberWithLinks {
   readonly raft: Raft;
   readonly replica: ReplicaState & {
     readonly stateMachine: { readonly keyspace: Pick<Keyspace, "shard"> };

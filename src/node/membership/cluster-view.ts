@@ -7,12 +7,12 @@ import type { Raft } from "../../raft/raft.ts";
 import type { Member, NodeId } from "../../raft/types.ts";
 import { announcedIn } from "../../shard-state/client-address.ts";
 import { announcedOf, tlsPortOf } from "../configured.ts";
-import type { Onlooker } from "./majority.ts";
+import type { MemberWithLinks } from "./majority.ts";
 import type { Advertised } from "./relocation.ts";
 import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
 
 /** The state of a member from which the view is made. */
-export interface ViewedMember extends Onlooker {
+export interface ViewedMember extends MemberWithLinks {
   readonly raft: Raft;
   /** The current leader, or the last known one. */
   readonly lastLeaderId: NodeId;

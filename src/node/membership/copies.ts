@@ -3,7 +3,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import type { Onlooker } from "./majority.ts";
+import type { MemberWithLinks } from "./majority.ts";
 import type { PeerStatus } from "../../raft/peers.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Member, NodeId } from "../../raft/types.ts";
@@ -47,7 +47,7 @@ export function currentCopies(leader: Leader, environment: Environment): number 
  * any other state. The witness knows that at once. A data node concludes it when it is stalled.
  */
 export function awaitedNodes(
-  member: Onlooker & {
+  member: MemberWithLinks & {
     readonly raft: Raft;
     readonly isLedByWitness: boolean;
     readonly progress: { readonly stalledMs: number };

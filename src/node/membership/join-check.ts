@@ -16,13 +16,13 @@ import { addressErrors } from "../../resp/address-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { callBootstrap, findNodeAt, otherNodeText, type ProbingNode } from "./address-probe.ts";
 import { callTimeoutMsOf } from "./call-timeouts.ts";
-import type { Onlooker } from "./majority.ts";
+import type { MemberWithLinks } from "./majority.ts";
 import type { Reachability } from "./reachability.ts";
 import type { Relocation } from "./relocation.ts";
 
 export interface JoinCheckOptions extends ProbingNode {
   readonly logger: Logger;
-  readonly member: Onlooker & { readonly reachability: Reachability; readonly relocation: Relocation };
+  readonly member: MemberWithLinks & { readonly reachability: Reachability; readonly relocation: Relocation };
 }
 
 /** The checks of one address. */

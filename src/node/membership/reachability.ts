@@ -11,13 +11,13 @@ import { formatAddress } from "../../config/parse-value.ts";
 import type { NodeId } from "../../raft/types.ts";
 import { namedOthers } from "../configured.ts";
 import { askToReach, type ProbingNode, type Verdict } from "./address-probe.ts";
-import type { Onlooker } from "./majority.ts";
+import type { MemberWithLinks } from "./majority.ts";
 import type { AnnounceableHosts, Relocation } from "./relocation.ts";
 
 export interface ReachabilityOptions extends ProbingNode {
   readonly announceableHosts?: AnnounceableHosts | undefined;
   readonly logger: Logger;
-  readonly member: Onlooker & { readonly isStopped: boolean; readonly relocation: Relocation };
+  readonly member: MemberWithLinks & { readonly isStopped: boolean; readonly relocation: Relocation };
 }
 
 /** `moving`: the other node reaches this one at a new address, which the cluster does not list yet. */

@@ -23,7 +23,7 @@ import type { TransportOptions } from "../../peer/transport-options.ts";
 import type { Identity } from "../../storage/notes/identity.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Administration } from "./administration.ts";
-import type { Onlooker } from "./majority.ts";
+import type { MemberWithLinks } from "./majority.ts";
 import { credentialsOf, namedOthers } from "../configured.ts";
 import { Joiner } from "./join.ts";
 
@@ -34,7 +34,7 @@ export type Advertised = (before: Address | null) => Address;
 export type AnnounceableHosts = () => readonly string[];
 
 /** The member that may have moved. */
-export interface MovedMember extends Onlooker {
+export interface MovedMember extends MemberWithLinks {
   readonly raft: Raft;
   readonly administration: Administration;
 }

@@ -8,7 +8,7 @@ import { requestBytesOf } from "../metrics/traffic.ts";
 import type { Client } from "./client.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
-import type { SentCommand } from "./forwarded-call.ts";
+import type { SentCommand } from "./substitute-call.ts";
 import { execArgs } from "./pipelined-transactions.ts";
 
 const sentExec: SentCommand = { command: exec, args: execArgs };

@@ -4,10 +4,10 @@ import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import { CallReport } from "../../engine/call-report.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import type { Client } from "./client.ts";
-import type { ForwardedCall } from "./forwarded-call.ts";
+import type { SubstituteCall } from "./substitute-call.ts";
 
 /** The client, or the requester of a command that is forwarded for it. */
-export type Asker = Client | ForwardedCall;
+export type Asker = Client | SubstituteCall;
 
 /** The client's request itself goes to the shard, with a queue as its requester. It is reused as soon as its reply has been delivered. */
 export class Place {

@@ -36,7 +36,7 @@ import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import type { Client } from "./client.ts";
-import { ForwardedCall } from "./forwarded-call.ts";
+import { SubstituteCall } from "./substitute-call.ts";
 import { OrderedSender } from "./ordered-sender.ts";
 import { type Asker, Place } from "./shard-place.ts";
 import { ShardQueue } from "./shard-queue.ts";
@@ -513,7 +513,7 @@ export class ShardQueues {
       request.tookMs = sent.tookMs;
       request.longWait = sent.longWait;
       request.report = sent.report;
-      if (asker instanceof ForwardedCall || !isFromHere) asker.answeredByLeader(request, encoded);
+      if (asker instanceof SubstituteCall || !isFromHere) asker.answeredByLeader(request, encoded);
       else {
         asker.pass(encoded);
         if (encoded[0] === errorMark) asker.account.failed(request);

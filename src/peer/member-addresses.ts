@@ -5,7 +5,7 @@ import { isSameAddress, type PeerAddress } from "./hello.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
 
 /** Shared by the links to one member. */
-export class Whereabouts {
+export class MemberAddresses {
   /** As the membership has it. */
   listed: Member;
   /** As the node itself says; null when it has not said so. */

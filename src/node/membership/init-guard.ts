@@ -29,7 +29,7 @@ export interface PlaceTaker {
   leave(done: Done): void;
 }
 
-export interface LostPlaceOptions {
+export interface InitGuardOptions {
   readonly clock: Clock;
   readonly config: Config;
   readonly logger: Logger;
@@ -37,15 +37,15 @@ export interface LostPlaceOptions {
 }
 
 /** One for each node. */
-export class LostPlace {
+export class InitGuard {
   readonly #backoff = new Backoff("call");
   readonly calls: ForeignCalls;
 
-  readonly #options: LostPlaceOptions;
+  readonly #options: InitGuardOptions;
   #timer: Timer | null = null;
   #lastWarning = "";
 
-  constructor(options: LostPlaceOptions) {
+  constructor(options: InitGuardOptions) {
     this.#options = options;
     this.calls = new ForeignCalls(options.clock, options.config, options.node.clusterId);
   }

@@ -19,7 +19,7 @@ export interface SentCommand {
 const errorMark = 0x2d;
 
 /** One command of one client, from when the node has taken it to the client's answer. */
-export class ForwardedCall implements Requester {
+export class SubstituteCall implements Requester {
   readonly reply = new ReplyBuffer();
   pendingReads = 0;
   pendingWrites = 0;
@@ -29,11 +29,16 @@ export class ForwardedCall implements Requester {
   readonly #sent: SentCommand;
   readonly #forwarded: Forwarded;
   /** To be told when no answer is to come any more. */
-  readonly #ended: (call: ForwardedCall) => void;
+  readonly #ended: (call: SubstituteCall) => void;
   #later: LaterReply | null = null;
   #remainder: Remainder | null = null;
 
-  constructor(client: Client, sent: SentCommand, forwarded: Forwarded, ended: (call: ForwardedCall) => void) {
+  constructor(
+    client: Client,
+    sent: SentCommand,
+    forwarded: Forwarded,
+    ended: (call: SubstituteCall) => void,
+  ) {
     this.#ended = ended;
     this.#client = client;
     this.#sent = sent;

@@ -5,6 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { countTests, failuresIn, type TestCount } from "./test-report.ts";
 
+/** `npm test -- --verbose` also lists the tests that pass. */
+const isVerbose = Bun.argv.includes("--verbose");
+
 export const root = join(import.meta.dir, "..");
 export const reports = mkdtempSync(join(tmpdir(), "vlot-gate-"));
 /** Where tests have their files: in memory if there is room, so that a slow disk does not slow them. */
@@ -39,7 +42,12 @@ export function tests(
   environment?: Record<string, string>,
 ): TestCount {
   const report = join(reports, `${name}.xml`);
-  const status = bun(["test", ...args, "--reporter=junit", `--reporter-outfile=${report}`], environment);
+  const output = [
+    ...(isVerbose ? [] : ["--only-failures"]),
+    "--reporter=junit",
+    `--reporter-outfile=${report}`,
+  ];
+  const status = bun(["test", ...args, ...output], environment);
   const text = readOrEmpty(report);
   const count = { ...countTests(text), failures: failuresIn(text) };
   const unexplained = (status !== 0 && count.failed === 0) || count.passed + count.failed === 0;

@@ -12,7 +12,7 @@ export interface Stage {
 export interface Telling {
   readonly print: (line: string) => void;
   readonly nowMs: () => number;
-  /** What this machine cannot test: said at the beginning, and again where nobody overlooks it. */
+  /** What this machine cannot test: it is said at the end, where nobody overlooks it. */
   readonly leftOut: readonly string[];
 }
 
@@ -22,7 +22,6 @@ export function runStages(stages: readonly Stage[], { print, nowMs, leftOut }: T
   const failures: string[] = [];
   let passed = 0;
   let failed = 0;
-  for (const line of leftOut) print(line);
   for (const [at, { name, run }] of stages.entries()) {
     print(`\n== ${name} (${at + 1} of ${stages.length})`);
     const startedMs = nowMs();

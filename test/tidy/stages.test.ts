@@ -35,7 +35,6 @@ test("runStages() says what runs and what came of it, and ends with the count", 
   };
   expect(runStages([stage("lint", 70, 1, 0), stage("unit", 26_340, 920, 2)], telling)).toBeFalse();
   expect(lines).toEqual([
-    "LEFT OUT",
     "\n== lint (1 of 2)",
     "(lint runs)",
     "== lint: 1 passed, 0 failed in 0.1 s",

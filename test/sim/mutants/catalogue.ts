@@ -97,7 +97,7 @@ const durability: readonly Mutant[] = [
   },
   {
     name: "cut-log-in-the-middle",
-    likelySeed: 30,
+    likelySeed: 40,
     summary: "a record that does not read back is taken for a torn end, and the log is cut there",
     edits: [
       {

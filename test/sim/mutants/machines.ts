@@ -33,7 +33,7 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
   {
     name: "history-not-compared",
-    likelySeed: 10,
+    likelySeed: 105,
     summary: "a node follows a leader that lacks its committed entries",
     edits: [
       {
@@ -45,6 +45,7 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
   {
     name: "init-ignores-calls",
+    likelySeed: 12,
     summary: "a wiped node with init stays a cluster of its own",
     edits: [
       {

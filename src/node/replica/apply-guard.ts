@@ -128,7 +128,7 @@ export class ApplyGuard {
   applied(): void {
     const now = this.#options.stateMachine.lastApplied;
     if (isAfter(now, this.#lastApplied)) this.#lastApplied = now;
-    // The same write covers the entries that come next.
+    // The same write covers the entries that come next. It cannot be made in advance: a skip needs to know exactly what was answered.
     if (this.#markedIndex !== 0) this.#mark(now.index);
   }
 

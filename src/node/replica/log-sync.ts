@@ -4,6 +4,9 @@
 // against 0.22 ms through the thread pool, and 10 % more SETs a second with one client). So does the only member of a cluster on a fast
 // disk: it has nothing to send meanwhile, and saves two thread switches. No node syncs on the event loop while its disk is slow, because it
 // has to answer heartbeats, or during a snapshot, when a sync can take 50 ms and more.
+//
+// A leader with followers gains nothing by syncing on the loop: in a bare replicated write, both ways take 0.44 ms. And a disk that
+// stalls would stop it, while the followers could commit without that disk.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";

@@ -1,6 +1,16 @@
 // Cgroups with a memory limit, below the one of this process. Only version 1 lets a process that is in a cgroup itself do that.
 
-import { accessSync, constants, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import {
+  accessSync,
+  constants,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 
 function ownDirectory() {
@@ -17,14 +27,19 @@ export function canLimitMemory() {
   }
 }
 
-/** Returns a script that runs the node's executable in a new cgroup. The cgroup is removed when the test ends. */
+/** Returns a script that runs the stopped node's executable in a new cgroup, which is removed when the test ends. Its directory is emptied. */
 export function limitMemory(place, node, limitBytes) {
   const directory = join(ownDirectory(), `vlot-test-${process.pid}-${node.port}`);
   mkdirSync(directory);
   writeFileSync(join(directory, "memory.limit_in_bytes"), String(limitBytes));
+  // The test's own folder may be in memory, which would count towards the limit.
+  const onDisk = mkdtempSync("/var/tmp/vlot-test-");
+  rmSync(node.directory, { recursive: true, force: true });
+  symlinkSync(onDisk, node.directory);
   place.atEnd(async () => {
     if (node.isRunning) await node.kill();
     rmdirSync(directory);
+    rmSync(onDisk, { recursive: true });
   });
   const script = join(place.folder, `${node.name}.sh`);
   const text = `#!/bin/sh\necho $$ > '${directory}/cgroup.procs' && exec '${node.executable}' "$@"\n`;

@@ -176,6 +176,8 @@ if (canSetWallClocks) {
     const leader = await cluster.leader();
     const term = await leader.field("current_term");
     for (const node of cluster.nodes) {
+      // An idle node reads the other clocks every five seconds. With an old reading, two wrong clocks would be a majority.
+      if (node !== cluster.nodes[0]) await Bun.sleep(6000);
       // Forward, and back.
       for (const offsetSeconds of [hourSeconds, 0]) {
         clocks.set(node.name, offsetSeconds);

@@ -135,7 +135,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   }
 
   /**
-   * `addresses` has changed. The link stays if it leads to one of the two addresses; else it is made anew at once,
+   * `addresses` has changed. The link stays if it leads to one of the two addresses; otherwise it is reopened at once,
    * without a word to the owner about the end of the old one.
    */
   addressesChanged(): void {

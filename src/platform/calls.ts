@@ -29,6 +29,8 @@ export interface FileCalls {
   readonly readCached: (fd: number, into: Uint8Array, offset: number) => boolean;
   /** Whether an append would first have to read the file's last page; if so, starts that read. False if unknown. */
   readonly fetchEndOf: (fd: number) => boolean;
+  /** A function that tells whether `path` still leads to the open file `fd`; true if the system does not tell. */
+  readonly nameCheckOf: (fd: number, path: string) => () => boolean;
   /** The file system that has `path`. */
   readonly volumeAt: (path: string) => Volume;
 }

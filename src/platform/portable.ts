@@ -3,6 +3,7 @@
 import { fsync, fsyncSync } from "node:fs";
 import { uptime } from "node:os";
 import type { Platform } from "./calls.ts";
+import { nameCheckOf } from "./name-check.ts";
 import { volumeAt } from "./volume.ts";
 import * as posix from "./posix.ts";
 
@@ -21,6 +22,7 @@ export const portable: Platform = {
   dropFromCache: nothing,
   readCached: no,
   fetchEndOf: no,
+  nameCheckOf,
   volumeAt,
 
   duplicate: posix.duplicate,

@@ -1,7 +1,7 @@
 // What Linux and the portable fallback must both do, and the parts of macOS that can be checked without a Mac.
 
 import { afterAll, describe, expect, test } from "bun:test";
-import { closeSync, fstatSync, mkdtempSync, openSync, rmSync } from "node:fs";
+import { closeSync, fstatSync, mkdtempSync, openSync, renameSync, rmSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import type { FileCalls } from "../../src/platform/calls.ts";
@@ -42,6 +42,26 @@ describe.each([
     const { blockBytes, blockCount } = platform.volumeAt(folder);
     const [, line = ""] = Bun.spawnSync(["df", "-Pk", folder]).stdout.toString().split("\n");
     expect(Math.ceil((blockCount * blockBytes) / 1024)).toBe(Number(line.split(/ +/)[1]));
+  });
+
+  test("nameCheckOf() notices that the file or its folder is moved away, or replaced", () => {
+    const inner = mkdtempSync(join(folder, "named-"));
+    const path = join(inner, "é");
+    const fd = openSync(path, "w");
+    const isNamed = platform.nameCheckOf(fd, path);
+    const steps = [
+      () => undefined,
+      () => renameSync(inner, `${inner}.moved`),
+      () => renameSync(`${inner}.moved`, inner),
+      () => rmSync(path),
+      () => closeSync(openSync(path, "w")),
+    ];
+    const answers = steps.map((step) => {
+      step();
+      return isNamed();
+    });
+    closeSync(fd);
+    expect(answers).toEqual([true, false, true, false, false]);
   });
 
   test("syncs, and reports a sync that fails", async () => {

@@ -70,6 +70,7 @@ function contractOf(disk: Disk, root: string): void {
     const [kept, deleted, moved, replaced] = ["a", "b", "c", "d"].map((name) =>
       fileWith(`${path}/${name}`, [1]),
     );
+    expect([kept!, deleted!, moved!].every((file) => file.isNamed())).toBe(true);
     kept!.rename(`${path}/e`);
     disk.remove(deleted!.path);
     disk.rename(moved!.path, replaced!.path);

@@ -14,6 +14,7 @@ import { openHeartbeatCalls } from "./heartbeat-calls.ts";
 import { addressesWithoutNetlink } from "./interface-addresses.ts";
 import * as kernel from "./kernel-files.ts";
 import { detachFromFile, keepProgramInMemory, releaseMappedFiles } from "./mapped-files.ts";
+import { nameCheckOf } from "./name-check.ts";
 import { preferLargePages, releaseBytes } from "./release-pages.ts";
 import { hasHungUp, idleBeforeEnd, setTcpOption } from "./tcp-socket.ts";
 import { isAbandoned, sendDatagram } from "./unix-socket.ts";
@@ -34,6 +35,7 @@ export const linux: Platform = {
   dropFromCache,
   readCached,
   fetchEndOf,
+  nameCheckOf,
 
   duplicate,
   pathToReopen: (fd) => `/proc/self/fd/${fd}`,

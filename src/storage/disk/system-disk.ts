@@ -168,8 +168,8 @@ class SystemFile implements DiskFile {
   #backgroundFd: number | null = null;
   #keepsBackgroundFd = false;
   #sizeBytes: number;
-  /** Of the open file, once it was needed. */
-  #identity: Stats | null = null;
+  /** For the current path, once it was needed. */
+  #nameCheck: (() => boolean) | null = null;
   /** What `map` has given, as long as it shows the file. */
   #views: Uint8Array[] = [];
   /** Reads, writes and truncations in the background. */
@@ -308,14 +308,11 @@ class SystemFile implements DiskFile {
   rename(to: string): void {
     attempt("rename", this.path, () => renameSync(this.path, to));
     this.path = to;
+    this.#nameCheck = null;
   }
 
   isNamed(): boolean {
-    try {
-      return isSameFile((this.#identity ??= fstatSync(this.#open)), statSync(this.path));
-    } catch (error) {
-      return !["ENOENT", "ENOTDIR", "ESTALE"].includes(codeOf(error));
-    }
+    return this.#closing || (this.#nameCheck ??= platform.nameCheckOf(this.#fd, this.path))();
   }
 
   map(): Uint8Array {

@@ -3,6 +3,7 @@
 
 import { assert } from "../base/assert.ts";
 import { luaBuild } from "./lua-build.ts";
+import { lineShift, marksAddress } from "./write-marks.ts";
 
 /** A copy of a machine's state, or a view of it. Both parts are whole 32-bit words. */
 export interface Image {
@@ -17,7 +18,7 @@ const noBytes = new Uint8Array(0);
 export class ImageDelta {
   /** Size of what is stored beside the reference. */
   readonly sizeBytes: number;
-  readonly #reference: Image;
+  readonly reference: Image;
   /** Runs of words that differ: the index of the first in memory, their count, and their values. */
   readonly #words: Int32Array<ArrayBuffer>;
   /** The heap beyond the end of the reference's. */
@@ -29,9 +30,9 @@ export class ImageDelta {
     const inVariables = changedWords(state.variables, reference.variables, luaBuild.variablesAddress);
     const inHeap = changedWords(state.heap, reference.heap, luaBuild.heapAddress);
     const isSimilar = inHeap.length <= changedWordsMax;
-    this.#reference = isSimilar ? reference : { variables: reference.variables, heap: noBytes };
+    this.reference = isSimilar ? reference : { variables: reference.variables, heap: noBytes };
     const words = isSimilar ? inVariables.concat(inHeap) : inVariables;
-    const tail = state.heap.subarray(this.#reference.heap.length);
+    const tail = state.heap.subarray(this.reference.heap.length);
     const buffer = new ArrayBuffer(words.length * 4 + tail.length);
     this.sizeBytes = buffer.byteLength;
     this.#words = new Int32Array(buffer, 0, words.length);
@@ -40,17 +41,17 @@ export class ImageDelta {
     this.#tail.set(tail);
   }
 
-  /** Writes the state into a machine's memory, of which `bytes` and `words` are views. */
-  restore(bytes: Uint8Array, words: Int32Array): void {
+  /** Turns the reference in a machine's memory, of which `bytes` and `words` are views, into the state. Marks the lines that it changes. */
+  apply(bytes: Uint8Array, words: Int32Array): void {
     assert(!this.#isReleased, "a state that has not been released");
-    const { variables, heap } = this.#reference;
-    bytes.set(variables, luaBuild.variablesAddress);
-    bytes.set(heap, luaBuild.heapAddress);
-    bytes.set(this.#tail, luaBuild.heapAddress + heap.length);
+    bytes.set(this.#tail, luaBuild.heapAddress + this.reference.heap.length);
     const changed = this.#words;
     for (let at = 0; at < changed.length;) {
       let index = changed[at++]!;
-      for (let left = changed[at++]!; left > 0; left--) words[index++] = changed[at++]!;
+      for (let left = changed[at++]!; left > 0; left--) {
+        bytes[marksAddress + (index >> (lineShift - 2))] = 1;
+        words[index++] = changed[at++]!;
+      }
     }
   }
 

@@ -67,8 +67,8 @@ const garbageBytesPerJump = 1024;
 const levelsMax = 2500;
 const luaStepsMax = 0xffff_ffff;
 const { steps: stepsWord, levels: levelsWord, pages: pagesWord } = counterWords;
-/** To save a state costs as much as to restore it in full, so it is done for one that is restored so often in a row. */
-const repeatsToSave = 3;
+/** To save a state costs as much as to restore it in full, so it is done for a state or a reference that is restored so often in a row. */
+const repeatsToSave = { state: 16, reference: 3 } as const;
 
 /** Takes address space for the most that a script may have, and as much memory of it as its scripts have used. */
 export class LuaMachine {
@@ -83,11 +83,12 @@ export class LuaMachine {
   #granted = 0;
   #left = 0;
   #idleStepsMax = 0;
-  /** The state that was restored last, and how often in a row. */
+  /** The state that was restored last, how often in a row, and how often in a row its reference was. */
   #restored: ImageDelta | null = null;
-  #repeats = 0;
-  /** The state that `undo` goes back to, and where it ends. */
-  #saved: ImageDelta | null = null;
+  #stateRepeats = 0;
+  #referenceRepeats = 0;
+  /** What `undo` goes back to, and where it ends. Since it was saved, every write to it has left a mark. */
+  #saved: ImageDelta | Image | null = null;
   #savedEnd = 0;
   /** Entries of the engine's table of functions: to look one up takes 50 ns. */
   readonly #invoked: ((first: number, second: number) => void)[] = [];
@@ -185,26 +186,48 @@ export class LuaMachine {
     return { variables: new Uint8Array(variables), heap: new Uint8Array(heap) };
   }
 
-  /** Goes back to a state: line by line if the last run began from it too and it is saved (0.3 us), otherwise in full (3 us and more). */
+  /**
+   * Goes back to a state. If the state or its reference is saved, only the lines that have changed are copied. Otherwise all 70 kB are,
+   * which takes 3 us in a pipeline and several times that when the process has just woken.
+   */
   restore(state: ImageDelta): void {
-    const { variablesAddress, stackEndAddress, heapAddress } = luaBuild;
-    if (state === this.#restored && state === this.#saved) {
-      this.#exports.undo(variablesAddress >> lineShift, stackEndAddress >> lineShift);
-      this.#exports.undo(heapAddress >> lineShift, this.#savedEnd >> lineShift);
-      return;
-    }
-    const { bytes } = this;
-    state.restore(bytes, this.#words);
-    this.#repeats = state === this.#restored ? this.#repeats + 1 : 1;
+    const { reference } = state;
+    const previous = this.#restored;
+    this.#stateRepeats = state === previous ? this.#stateRepeats + 1 : 1;
+    this.#referenceRepeats = reference === previous?.reference ? this.#referenceRepeats + 1 : 1;
     this.#restored = state;
-    // Marks that are left from other states only make the first `undo` copy more.
-    if (this.#repeats < repeatsToSave || this.heapEnd > savedEndMax) return;
-    this.#saved = state;
-    this.#savedEnd = this.heapEnd;
+    if (this.#saved === state) return this.#undo();
+    if (this.#saved === reference) this.#undo();
+    else this.#load(reference);
+    state.apply(this.bytes, this.#words);
+    if (this.#stateRepeats === repeatsToSave.state) this.#save(state, this.heapEnd);
+  }
+
+  #undo(): void {
+    const { variablesAddress, stackEndAddress, heapAddress } = luaBuild;
+    this.#exports.undo(variablesAddress >> lineShift, stackEndAddress >> lineShift);
+    this.#exports.undo(heapAddress >> lineShift, this.#savedEnd >> lineShift);
+  }
+
+  #load(reference: Image): void {
+    const { variablesAddress, heapAddress } = luaBuild;
+    const { variables, heap } = reference;
+    this.bytes.set(variables, variablesAddress);
+    this.bytes.set(heap, heapAddress);
+    this.#saved = null;
+    if (this.#referenceRepeats >= repeatsToSave.reference) this.#save(reference, heapAddress + heap.length);
+  }
+
+  /** Marks that are left from other states only make the first `undo` copy more. */
+  #save(saved: ImageDelta | Image, end: number): void {
+    if (end > savedEndMax) return;
+    const { variablesAddress, stackEndAddress, heapAddress } = luaBuild;
+    this.#saved = saved;
+    this.#savedEnd = end;
     // From the beginning of a line, which may have constants too.
     const first = (variablesAddress >> lineShift) << lineShift;
-    bytes.copyWithin(savedAddress + first, first, stackEndAddress);
-    bytes.copyWithin(savedAddress + heapAddress, heapAddress, this.heapEnd);
+    this.bytes.copyWithin(savedAddress + first, first, stackEndAddress);
+    this.bytes.copyWithin(savedAddress + heapAddress, heapAddress, end);
   }
 
   /** The address of `count` new bytes, which the host may write to; 0 when there is no room. */

@@ -3,12 +3,11 @@
 import { expect, spyOn, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import type { ImageDelta } from "../../src/script/image-delta.ts";
-import { luaBuild } from "../../src/script/lua-build.ts";
 import { LuaMachine } from "../../src/script/lua-machine.ts";
 import type { Program } from "../../src/script/script-engine.ts";
 import { variants } from "../../src/script/variants.ts";
 import { exchange } from "../../src/script/write-marks.ts";
-import { ScriptHarness } from "./script-harness.ts";
+import { imageOf, ScriptHarness } from "./script-harness.ts";
 import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
@@ -54,7 +53,13 @@ function programsOf({ engine }: ScriptHarness): readonly (readonly [Program, str
   const sources = [
     { text: script },
     { text: "return { tostring({}), ARGV[3] }" },
+    { text: "local function unused() return 'a1', 'b2', 'c3' end return #ARGV[3]" },
+    { text: "local names = { one = 1, two = 2, three = 3 } return names.two .. ARGV[2]" },
     { text: library, register: () => null },
+    // Too different from the reference to share its heap.
+    {
+      text: `local t = {${Array.from({ length: 1500 }, (_, at) => `'t${at}'`).join()}} return t[ARGV[2] + 1]`,
+    },
   ];
   return sources.map((source) => {
     const program = engine.compile({ ...source, name: "sha" });
@@ -65,14 +70,8 @@ function programsOf({ engine }: ScriptHarness): readonly (readonly [Program, str
 
 /** Whether the machine's state is, to the byte, what `state` writes into empty memory. */
 function hasState(machine: LuaMachine, wanted: ImageDelta): boolean {
-  const bytes = Buffer.alloc(256 * 1024);
-  const words = new Int32Array(bytes.buffer);
-  wanted.restore(bytes, words);
-  const { variables, heap } = machine.state;
-  return (
-    bytes.subarray(luaBuild.variablesAddress, luaBuild.stackEndAddress).equals(variables) &&
-    bytes.subarray(luaBuild.heapAddress, words[luaBuild.heapEndWord]).equals(heap)
-  );
+  const { variables, heap } = imageOf(wanted);
+  return variables.equals(machine.state.variables) && heap.equals(machine.state.heap);
 }
 
 test.each([...variants])(`%s: a run does the same whatever ran before (SEED=${seed})`, (variant) => {
@@ -87,7 +86,6 @@ test.each([...variants])(`%s: a run does the same whatever ran before (SEED=${se
     String(random.below(3000)),
     "text".repeat(random.below(2 ** random.below(9))),
   ]);
-  // Programs that take turns are restored in full.
   const wanted = calls.map((args) => programs.map((_, at) => run(at, args)));
   expect(wanted.join()).toMatch(/stopped.*not enough memory.*overflowed/s);
 
@@ -99,7 +97,8 @@ test.each([...variants])(`%s: a run does the same whatever ran before (SEED=${se
   try {
     let at = 0;
     for (let left = sized({ quick: 200, long: 400 }); left > 0; left--) {
-      if (random.below(12) === 0) at = random.below(programs.length);
+      // First the programs take turns, then they repeat.
+      if (random.below(left > 120 ? 1 : 16) === 0) at = random.below(programs.length);
       const call = random.below(calls.length);
       expect(run(at, calls[call]!)).toBe(wanted[call]![at]!);
     }

@@ -1,5 +1,7 @@
 // Runs Lua on an engine with a few commands on a map of strings, and shows what it answers in one line.
 
+import type { ImageDelta } from "../../src/script/image-delta.ts";
+import { luaBuild } from "../../src/script/lua-build.ts";
 import { stringsOf } from "../../src/base/argument-views.ts";
 import { assert } from "../../src/base/assert.ts";
 import { engines } from "../../src/engine/scripts/programs.ts";
@@ -114,4 +116,18 @@ class LineSink implements ReplySink {
   verbatim(format: string, text: string): void {
     this.line += `=${format}:${text} `;
   }
+}
+
+/** The whole of a state, built in empty memory. */
+export function imageOf(state: ImageDelta): { variables: Buffer; heap: Buffer } {
+  const { variablesAddress, stackEndAddress, heapAddress, heapEndWord } = luaBuild;
+  const bytes = Buffer.alloc(512 * 1024);
+  const words = new Int32Array(bytes.buffer);
+  bytes.set(state.reference.variables, variablesAddress);
+  bytes.set(state.reference.heap, heapAddress);
+  state.apply(bytes, words);
+  return {
+    variables: bytes.subarray(variablesAddress, stackEndAddress),
+    heap: bytes.subarray(heapAddress, words[heapEndWord]),
+  };
 }

@@ -4,9 +4,8 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "bun:test";
-import { luaBuild } from "../../src/script/lua-build.ts";
 import { moduleOf } from "../../src/script/variants.ts";
-import { ScriptHarness } from "./script-harness.ts";
+import { imageOf, ScriptHarness } from "./script-harness.ts";
 
 const lua = readFileSync("node_modules/lua-redis-wasm/dist/redis_lua.wasm");
 const sha256 = (...parts) => createHash("sha256").update(Buffer.concat(parts)).digest("hex");
@@ -35,11 +34,7 @@ test.each([
   ],
 ])("the %s variant has the code and the initial state of its feature levels", (variant, code, state) => {
   const program = ScriptHarness.withNewEngine(variant).engine.compile({ text: "return 1", name: "sha" });
-  const memory = new Uint8Array(1024 * 1024);
-  const words = new Int32Array(memory.buffer);
-  program.state.restore(memory, words);
-  const variables = memory.subarray(luaBuild.variablesAddress, luaBuild.stackEndAddress);
-  const heap = memory.subarray(luaBuild.heapAddress, words[luaBuild.heapEndWord]);
+  const { variables, heap } = imageOf(program.state);
   expect([sha256(moduleOf(variant, lua)), sha256(variables, heap)]).toEqual([code, state]);
 });
 

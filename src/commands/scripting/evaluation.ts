@@ -6,13 +6,13 @@ import { asString, byteAt, type ByteString, equalsString } from "../../base/byte
 import type { Arguments } from "../../base/argument-views.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { sha1Hex } from "../../script/script-engine.ts";
 import { errors } from "../../resp/errors.ts";
 import { type Command, type DataCommand, type Declaration, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { compiledScript, knownScript, type Script } from "../../engine/scripts/programs.ts";
 import { keyCountOf, runScript } from "./run.ts";
 import { commandFamily } from "../family.ts";
+import { shaOfText } from "./script-id.ts";
 
 /** Goes before the text of a script that came by EVAL; no script can begin with it. */
 const passingMark = "\0";
@@ -63,7 +63,7 @@ function runBody(context: DataContext, args: Arguments, isReadOnly: boolean): vo
   const keyCount = keyCountOf(args, errors.notAnInteger);
   if (typeof keyCount === "string") return reply.error(keyCount);
   const body = asString(args[1]!);
-  const sha = sha1Hex(body);
+  const sha = shaOfText(body);
   const script = compiledScript(sha, body, keyspace.level, !context.caller.mayRunLong);
   if (typeof script === "string") return reply.error(script);
   if (!isReadOnly && context.isLogged) keepPassing(keyspace.definitions, sha, body);

@@ -6,6 +6,18 @@ import { sha1Hex } from "../../script/script-engine.ts";
 import type { Invocation } from "../../engine/call-refusal.ts";
 import { functionNamed } from "./libraries.ts";
 
+/** The SHA-1 of recent scripts by their text, at most 2 MB. Many clients send the same few texts with every EVAL. */
+const recentShas = new Map<string, string>();
+const recentCountMax = 256;
+const recentTextBytesMax = 8192;
+
+/** The id of the script with this text. */
+export function shaOfText(text: string): string {
+  if (text.length > recentTextBytesMax) return sha1Hex(text);
+  if (recentShas.size > recentCountMax) recentShas.clear();
+  return recentShas.getOrInsertComputed(text, sha1Hex);
+}
+
 /** The id of a script, or of a function in the library `sha`. */
 export function scriptId(sha: string, functionName?: string): string {
   return functionName === undefined ? sha : `${functionName}@${sha}`;
@@ -17,7 +29,7 @@ export function scriptIdOf(
   keyspace: Keyspace,
 ): string | null {
   if (script === "sha") return called.toLowerCase();
-  if (script === "text") return sha1Hex(called);
+  if (script === "text") return shaOfText(called);
   const found = script === "function" ? functionNamed(keyspace, called, false) : undefined;
   return found === undefined ? null : scriptId(found.library.sha, found.registered.name);
 }

@@ -15,6 +15,7 @@
 //       48     8  its term, IEEE double
 //       56     4  CRC-32 of all before
 
+import { crc32 } from "../../base/crc32.ts";
 import { vlotCommit } from "../../base/version.ts";
 import type { CommandPosition, LogIndex, Term } from "../../raft/types.ts";
 import { type Disk, type DiskFile, failureOf } from "../disk/disk.ts";
@@ -57,6 +58,7 @@ export class ApplyMarkerFile implements ApplyMarkerStore {
   readonly #disk: Disk;
   readonly #path: string;
   readonly #bytes = Buffer.alloc(sizeBytes);
+  readonly #view = new DataView(this.#bytes.buffer, this.#bytes.byteOffset, sizeBytes);
   readonly #buildCrc: number;
   readonly #bootCrc: number;
   #file: DiskFile | null = null;
@@ -101,16 +103,16 @@ export class ApplyMarkerFile implements ApplyMarkerStore {
   }
 
   write({ index, position, lastApplied, committed }: ApplyMarker): void {
-    const bytes = this.#bytes;
-    bytes.writeDoubleLE(index, 0);
-    bytes.writeDoubleLE(lastApplied.index, 8);
-    bytes.writeUInt32LE(position, 16);
-    bytes.writeUInt32LE(lastApplied.position, 20);
-    bytes.writeUInt32LE(this.#checksum(crcOffset), crcOffset);
-    bytes.writeDoubleLE(committed?.index ?? 0, commitOffset);
-    bytes.writeDoubleLE(committed?.term ?? 0, commitOffset + 8);
-    bytes.writeUInt32LE(this.#checksum(lastCrcOffset), lastCrcOffset);
-    if (failureOf(() => this.#file?.write(bytes, 0)) === null) return;
+    const view = this.#view;
+    view.setFloat64(0, index, true);
+    view.setFloat64(8, lastApplied.index, true);
+    view.setUint32(16, position, true);
+    view.setUint32(20, lastApplied.position, true);
+    view.setUint32(crcOffset, this.#checksum(crcOffset), true);
+    view.setFloat64(commitOffset, committed?.index ?? 0, true);
+    view.setFloat64(commitOffset + 8, committed?.term ?? 0, true);
+    view.setUint32(lastCrcOffset, this.#checksum(lastCrcOffset), true);
+    if (failureOf(() => this.#file?.write(this.#bytes, 0)) === null) return;
     // An outdated marker would pass for a current one.
     this.#file = null;
     failureOf(() => this.#disk.remove(this.#path));
@@ -124,6 +126,6 @@ export class ApplyMarkerFile implements ApplyMarkerStore {
   }
 
   #checksum(endOffset: number): number {
-    return Bun.hash.crc32(this.#bytes.subarray(0, endOffset));
+    return crc32(this.#bytes, 0, endOffset);
   }
 }

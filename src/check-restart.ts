@@ -9,7 +9,7 @@ import { ConfigError, startExitStatus, usageError } from "./config/config-error.
 import type { Config } from "./config/config.ts";
 import { needsHost } from "./host/plan.ts";
 import { plannedNodes } from "./host/serve-several.ts";
-import { demandExecutableMemory } from "./node/executable-memory.ts";
+import { demandExecutableMemory } from "./config/executable-memory.ts";
 import { systemClock } from "./platform/system-clock.ts";
 import { archiveOf } from "./serve.ts";
 import { openSecurity } from "./server-process.ts";

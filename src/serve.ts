@@ -21,7 +21,7 @@ import {
 import type { Config } from "./config/config.ts";
 import type { RestartStatus } from "./engine/ports/restart-port.ts";
 import { CommandTable } from "./engine/table.ts";
-import { addressSpaceWarning, demandExecutableMemory } from "./node/executable-memory.ts";
+import { addressSpaceWarning, demandExecutableMemory } from "./config/executable-memory.ts";
 import { advertisedAddress, announceableHosts } from "./node/membership/advertised-address.ts";
 import { CommandFailure } from "./node/replica/command-failure.ts";
 import { StoreError } from "./object-store/object-store.ts";

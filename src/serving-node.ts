@@ -8,7 +8,7 @@ import { LastReplies } from "./server/last-replies.ts";
 import { randomHex } from "./base/random.ts";
 import { rewriteConfigFile } from "./config/rewrite.ts";
 import type { KeyspaceObserver } from "./keyspace/keyspace-observer.ts";
-import type { ClusterMember } from "./node/cluster-member.ts";
+import type { ClusterMember } from "./node/member/cluster-member.ts";
 import { ClusterNode } from "./node/cluster-node.ts";
 import type { ClusterNodeOptions } from "./node/node-options.ts";
 import { usersBeforeCluster, usersOverruled } from "./node/membership/first-state.ts";

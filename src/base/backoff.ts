@@ -6,6 +6,8 @@ const pausesMs = {
   awaited: { first: 10, longest: 50 },
   /** Any other call to a node, or a write to the log. */
   call: { first: 20, longest: 500 },
+  /** Sending a state or a part of the log to another node or to the archive. */
+  transfer: { first: 250, longest: 5000 },
   /** Loading a state from files. */
   load: { first: 200, longest: 60_000 },
   /** Writing a state to a file. */
@@ -16,16 +18,18 @@ const pausesMs = {
 export class Backoff {
   /** Since the last success. */
   failureCount = 0;
-  readonly #kind: keyof typeof pausesMs;
+  readonly #firstMs: number;
+  readonly #longestMs: number;
 
-  constructor(kind: keyof typeof pausesMs) {
-    this.#kind = kind;
+  /** `firstMs` is for a job whose pace is an option. */
+  constructor(kind: keyof typeof pausesMs, firstMs: number = pausesMs[kind].first) {
+    this.#firstMs = firstMs;
+    this.#longestMs = pausesMs[kind].longest;
   }
 
   /** The pause that the next failure will have. */
   get pauseMs(): number {
-    const { first, longest } = pausesMs[this.#kind];
-    return Math.min(first * 2 ** this.failureCount, longest);
+    return Math.min(this.#firstMs * 2 ** this.failureCount, this.#longestMs);
   }
 
   /** Counts a failure, and returns the pause before the next attempt. */

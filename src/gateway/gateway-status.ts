@@ -1,8 +1,8 @@
 // What a gateway tells operators of itself.
 
 import type { CommonClusterPort } from "../engine/ports/cluster-port.ts";
-import { keyspaceStatusOf, raftStatusOf } from "../node/status-of.ts";
-import type { AgreementStatus, StatusSource } from "../node/status.ts";
+import { keyspaceStatusOf, raftStatusOf } from "../node/status/status-of.ts";
+import type { AgreementStatus, StatusSource } from "../node/status/status.ts";
 import type { Field } from "../server/metrics/info-section.ts";
 import { memoryUsage } from "../server/metrics/memory-usage.ts";
 import type { Gateway } from "./gateway.ts";

@@ -7,7 +7,7 @@ import { ConfigError, foreignExitStatus, startExitStatus } from "../config/confi
 import type { Config } from "../config/config.ts";
 import { reloadJoin } from "../config/reload.ts";
 import { startFiles } from "../config/start-files.ts";
-import { demandExecutableMemory } from "../node/executable-memory.ts";
+import { demandExecutableMemory } from "../config/executable-memory.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import { LineOutput } from "../server/log/line-output.ts";
 import { openLog } from "../server/log/process-log.ts";

@@ -1,5 +1,5 @@
 // A node as the rest of the server sees it: where requests go, and what commands ask of the cluster. How a node becomes and ceases to be
-// a member is in `node-life.ts`, the work of a member in `cluster-member.ts`, and Raft's rules are in `raft/`.
+// a member is in `life/`, the work of a member in `member/`, and Raft's rules are in `raft/`.
 // The parts of `ClusterPort` are implemented in `ports/`.
 
 import { formatAddress } from "../config/parse-value.ts";
@@ -25,7 +25,7 @@ import type { ShardGossip } from "../shard-state/remote-shard.ts";
 import { Shard } from "../shard-state/shard.ts";
 import { clusterNodeViews } from "./membership/cluster-view.ts";
 import type { Coordinator } from "./coordination/cross-shard/coordinator.ts";
-import type { Closing, ClusterMember } from "./cluster-member.ts";
+import type { Closing, ClusterMember } from "./member/cluster-member.ts";
 import type { SlottedCall } from "../engine/slots/ownership.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
 import { gossipOfMember } from "./coordination/shard-gossip.ts";
@@ -33,11 +33,17 @@ import type { RemoteShardProxy } from "../forwarding/remote-shard-proxy.ts";
 import { isForOwnSlot, slotRefusal } from "./coordination/slot-admission.ts";
 import { redirection } from "./requests/redirection.ts";
 import type { Disposition, Request, Requester } from "../engine/requests/request.ts";
-import type { AgreementStatus, KeyspaceStatus, NodeState, RaftStatus, StatusSource } from "./status.ts";
+import type {
+  AgreementStatus,
+  KeyspaceStatus,
+  NodeState,
+  RaftStatus,
+  StatusSource,
+} from "./status/status.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { keyspaceStatusOf, raftStatusOf } from "./status-of.ts";
-import type { Prospect } from "./empty-node.ts";
-import { NodeLife } from "./node-life.ts";
+import { keyspaceStatusOf, raftStatusOf } from "./status/status-of.ts";
+import type { Prospect } from "./life/empty-node.ts";
+import { NodeLife } from "./life/node-life.ts";
 import { NodeMembership } from "./ports/membership.ts";
 import { NodeSnapshots } from "./ports/snapshots.ts";
 import { NodeCalls } from "./ports/calls.ts";

@@ -8,7 +8,7 @@ import type { Config } from "../config/config.ts";
 import type { Network } from "../peer/connection.ts";
 import type { HeartbeatThread } from "../peer/heartbeats/heartbeat-thread.ts";
 import type { Disk } from "../storage/disk/disk.ts";
-import type { ClusterMemberOptions, MemberEvents } from "./member-options.ts";
+import type { ClusterMemberOptions, MemberEvents } from "./member/member-options.ts";
 import type { Advertised } from "./membership/relocation.ts";
 
 export interface ClusterNodeOptions extends Pick<

@@ -7,7 +7,7 @@
 
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
-import type { Closing } from "../node/cluster-member.ts";
+import type { Closing } from "../node/member/cluster-member.ts";
 import { pendingCount } from "../engine/requests/pending-work.ts";
 import type { Client } from "./client/client.ts";
 

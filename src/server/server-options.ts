@@ -8,7 +8,7 @@ import type { ClusterPort, CommonClusterPort } from "../engine/ports/cluster-por
 import type { RestartPort } from "../engine/ports/restart-port.ts";
 import type { CommandTable } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
-import type { StatusSource } from "../node/status.ts";
+import type { StatusSource } from "../node/status/status.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
 import type { AccessOptions } from "./client/access-control.ts";
 import type { GarbageSpace } from "./garbage-limit.ts";

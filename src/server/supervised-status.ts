@@ -3,7 +3,7 @@
 
 import type { Config } from "../config/config.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import type { PeerStatus, RaftStatus } from "../node/status.ts";
+import type { PeerStatus, RaftStatus } from "../node/status/status.ts";
 import type { SupervisedStatus } from "./supervision.ts";
 
 export interface NodeProgress extends RaftStatus {

@@ -20,7 +20,7 @@
 //   damaged-<id>/     the same of a node that was replaced because its files were damaged
 //   diverged-<id>/    the same of one that has writes which its cluster has lost
 //   recovered-<id>/   the same of one whose data a new cluster was founded with
-//   discarded/        one of those four, while it is being deleted (node/kept-folders.ts); removed at the next start
+//   discarded/        one of those four, while it is being deleted (node/life/kept-folders.ts); removed at the next start
 //   successor-<id>/   the files of a new cluster's founder, complete: they take the place of node <id>'s, and a start that
 //                     finds them here finishes that
 //

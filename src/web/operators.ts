@@ -4,7 +4,7 @@ import type { Logger } from "../base/logger.ts";
 import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { Config } from "../config/config.ts";
 import type { ServerPort } from "../engine/ports/server-port.ts";
-import type { StatusSource } from "../node/status.ts";
+import type { StatusSource } from "../node/status/status.ts";
 import type { HttpsOptions } from "../tls/secure-context.ts";
 import { leadership, readiness, shuttingDown } from "./health.ts";
 import { MetricsPage, metricsType } from "./metrics/metrics-page.ts";

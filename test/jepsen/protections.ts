@@ -128,7 +128,7 @@ export const protections: readonly Protection[] = [
     title: "redisraft #21: all nodes answer",
     edits: [
       {
-        file: "node/cluster-member.ts",
+        file: "node/member/cluster-member.ts",
         find: "const leader = this.memberOf(this.raft.leaderId);",
         replace: 'const leader = this.memberOf(this.raft.role === "leader" ? this.id : noNode);',
       },
@@ -185,7 +185,7 @@ export const protections: readonly Protection[] = [
     title: "redisraft #28: nor",
     edits: [
       {
-        file: "node/node-life.ts",
+        file: "node/life/node-life.ts",
         find: "const path = this.#directory?.archive({ others, join: joinTextOf(config), mayBootstrap });",
         replace: "const path = this.#directory?.path;",
       },
@@ -338,7 +338,7 @@ export const protections: readonly Protection[] = [
     title: "redisraft #94",
     edits: [
       {
-        file: "node/cluster-member.ts",
+        file: "node/member/cluster-member.ts",
         find: "this.leader === undefined && !this.raft.isRemoved",
         replace: "this.leader === undefined",
       },

@@ -148,7 +148,7 @@ export const snapshotProtections: readonly Protection[] = [
     title: "redisraft #449, #519: the leader's snapshot comes in while a node loads",
     edits: [
       {
-        file: "node/member-reactions.ts",
+        file: "node/member/member-reactions.ts",
         find: "    this.loading?.cancel();\n    member.valueRepair",
         replace: "    member.valueRepair",
       },

@@ -4,7 +4,7 @@ import { sharedSettingsLevel } from "../../src/base/version.ts";
 import type { PeerHello } from "../../src/engine/ports/client-port.ts";
 import type { ClusterPort } from "../../src/engine/ports/cluster-port.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
-import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../src/node/status.ts";
+import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../src/node/status/status.ts";
 import type { Reply } from "../../src/resp/reply.ts";
 import { formatSlots, type SlotRange } from "../../src/shard-state/slots.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";

@@ -1,5 +1,5 @@
 // RAFT.BOOTSTRAP: what nodes with empty directories say to each other before there is a cluster, so that exactly one of
-// them founds it. The protocol is told in `node/membership/bootstrap.ts`. COMPARE is from a node that has yet to get its data (`node/kept-folders.ts`).
+// them founds it. The protocol is told in `node/membership/bootstrap.ts`. COMPARE is from a node that has yet to get its data (`node/life/kept-folders.ts`).
 // REACH and CHECK test the addresses of a node that joins (`node/membership/join-check.ts`).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";

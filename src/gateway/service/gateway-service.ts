@@ -8,7 +8,7 @@ import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
 import { gatewayCommand } from "../../commands/raft/gateway.ts";
 import { type LinkSecurity, onLinkRulesChanged } from "../../config/link-security.ts";
 import { gatewayIdMin } from "../../keyspace/subscriber-counts.ts";
-import type { ClusterMember } from "../../node/cluster-member.ts";
+import type { ClusterMember } from "../../node/member/cluster-member.ts";
 import { transportOptionsOf } from "../../node/configured.ts";
 import type { Connection, ConnectionHandlers, Network } from "../../peer/connection.ts";
 import { type Hello, peerVersionOf, refusals } from "../../peer/hello.ts";

@@ -14,7 +14,7 @@ import { errorReply } from "../../engine/slots/encoded-replies.ts";
 import type { CommandTable, FoundCommand } from "../../engine/table.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { gatewayIdMin, subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
-import type { ClusterMember } from "../../node/cluster-member.ts";
+import type { ClusterMember } from "../../node/member/cluster-member.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import type { TargetSession } from "../../forwarding/proxy-target.ts";
 import { outcomesWord } from "../../forwarding/kept-replies.ts";

@@ -6,7 +6,7 @@
 
 import { unblockCommand } from "../../commands/waiting/unblock.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
-import type { ClusterMember } from "../../node/cluster-member.ts";
+import type { ClusterMember } from "../../node/member/cluster-member.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { leaderlessMark, outcomeMarks, type SentWrite } from "../../forwarding/kept-replies.ts";
 import type { Term } from "../../raft/types.ts";

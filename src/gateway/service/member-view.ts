@@ -5,7 +5,7 @@ import type { Config } from "../../config/config.ts";
 import { options } from "../../config/options.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { indexKinds } from "../../keyspace/definitions.ts";
-import type { ClusterMember } from "../../node/cluster-member.ts";
+import type { ClusterMember } from "../../node/member/cluster-member.ts";
 import { type Member, noNode, witnessCountOf } from "../../raft/types.ts";
 import { levelOfAllShards, levelOfShard } from "../../shard-state/remote-levels.ts";
 import type { ShardNode } from "../../shard-state/remote-shard.ts";

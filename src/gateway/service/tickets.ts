@@ -12,7 +12,7 @@ import type { Config } from "../../config/config.ts";
 import { clusterTokensIn, derived } from "../../config/tokens.ts";
 import { includesHash, isPasswordHash, passwordHash } from "../../engine/permissions/password.ts";
 import type { User } from "../../engine/permissions/user.ts";
-import type { ClusterMember } from "../../node/cluster-member.ts";
+import type { ClusterMember } from "../../node/member/cluster-member.ts";
 import { levelOfShard } from "../../shard-state/remote-levels.ts";
 
 /** The hash of a password, or `nopass`. */

@@ -2,9 +2,9 @@
 // cluster, and has a plausible time. INFO, the metrics, /readyz and `vlot status` show the verdict, and `vlot doctor` adds the causes.
 
 import { clockSkewMsMax, type Problem, wrongTimeMs } from "../../base/problems.ts";
-import type { ClusterMember } from "../cluster-member.ts";
-import type { NodeLife } from "../node-life.ts";
-import type { AgreementStatus } from "../status.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
+import type { NodeLife } from "../life/node-life.ts";
+import type { AgreementStatus } from "../status/status.ts";
 
 import { setClockMsMin } from "./cluster-clock.ts";
 

@@ -6,7 +6,7 @@
 
 import type { KeptReason } from "../../base/kept-reasons.ts";
 import type { FormerHistory } from "../../storage/set-aside-files.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 
 /** `covered`, or the reason to keep the files. */
 export type HistoryVerdict = "covered" | KeptReason;

@@ -3,7 +3,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Config } from "../../config/config.ts";
 import { noNode } from "../../raft/types.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 
 /** A member is stalled after so many election timeouts without progress. */
 const stalledTimeouts = 5;

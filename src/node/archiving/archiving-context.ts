@@ -2,6 +2,7 @@
 
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Archive, ShardArchive } from "../../archive/shard-archive.ts";
+import { Backoff } from "../../base/backoff.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Random } from "../../base/random.ts";
@@ -42,7 +43,6 @@ export interface ArchivingContext extends ArchiverOptions {
 /** This node could not provide a snapshot. */
 export class SnapshotUnavailable extends Error {}
 
-const retryMsMax = 5000;
 const intervalsPerMinute = 60;
 
 /** The period of listing and merging: a minute, or less with a short `archive-interval`. */
@@ -56,7 +56,8 @@ export function* retried<Result>(
   activity: Activity,
   attempt: () => Task<Result>,
 ): Task<Result> {
-  for (let pauseMs = config.get("archive-interval") / 4; ; pauseMs *= 2) {
+  const backoff = new Backoff("transfer", config.get("archive-interval") / 4);
+  for (;;) {
     try {
       const result = yield* attempt();
       progress.succeeded(activity);
@@ -67,8 +68,7 @@ export function* retried<Result>(
       if (!isExpected) throw error;
       progress.failed(activity, error.message);
     }
-    pauseMs = Math.min(pauseMs, retryMsMax);
-    yield* new Alarm(clock).wait(pauseMs);
+    yield* new Alarm(clock).wait(backoff.failed());
   }
 }
 

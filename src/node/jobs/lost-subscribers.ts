@@ -4,7 +4,7 @@
 import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
 import { ownWrite } from "../../engine/requests/own-call.ts";
 import { gatewayIdMin } from "../../keyspace/subscriber-counts.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 
 type ClearingMember = Pick<ClusterMember, "disposition" | "id" | "replica" | "transport">;
 

@@ -1,8 +1,8 @@
 // The background jobs of a member, in the order in which they run.
 
 import { awaitedText } from "../../resp/witness-errors.ts";
-import type { ClusterMember } from "../cluster-member.ts";
-import type { ClusterMemberOptions } from "../member-options.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
+import type { ClusterMemberOptions } from "../member/member-options.ts";
 import { awaitedNodes } from "../membership/copies.ts";
 import { raiseLevel } from "../membership/feature-level.ts";
 import type { LeaderPriority } from "../membership/leader-priority.ts";

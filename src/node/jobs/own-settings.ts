@@ -7,9 +7,9 @@ import { Backoff } from "../../base/backoff.ts";
 import { settingsArgs } from "../../commands/server/settings.ts";
 import { pauseSettingOf } from "../../keyspace/expiry-pause.ts";
 import { announcementPrefix, formatAnnounced } from "../../shard-state/client-address.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import { announcedOf, announcingOptions } from "../configured.ts";
-import type { ClusterMemberOptions } from "../member-options.ts";
+import type { ClusterMemberOptions } from "../member/member-options.ts";
 import { buildingSettingOf, prioritySettingOf } from "../membership/leader-priority.ts";
 import { type LeadingMember, ownClientOf, writeAs } from "../../engine/requests/own-call.ts";
 

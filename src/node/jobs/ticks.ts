@@ -14,7 +14,7 @@ import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
 import type { HeartbeatThread } from "../../peer/heartbeats/heartbeat-thread.ts";
 import { noNode } from "../../raft/types.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import { Defragmentation } from "../replica/defragmentation.ts";
 
 /** The member whose work is looked at. */

@@ -17,8 +17,8 @@ import { chooseVictims, type EvictionPolicy, type Victims } from "../../keyspace
 import type { Limits } from "../../keyspace/limits.ts";
 import { excessBytes, hasEvictableKeys, mayEvict } from "../../keyspace/memory-limit.ts";
 import type { LogIndex } from "../../raft/types.ts";
-import type { ClusterMember } from "../cluster-member.ts";
-import type { ClusterMemberOptions } from "../member-options.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
+import type { ClusterMemberOptions } from "../member/member-options.ts";
 import { Request, type Requester } from "../../engine/requests/request.ts";
 
 export interface EvictionOptions extends Pick<ClusterMemberOptions, "clock" | "config" | "random"> {

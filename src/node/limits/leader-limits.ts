@@ -6,7 +6,7 @@ import type { Limits } from "../../keyspace/limits.ts";
 import { hasEvictableKeys, isOutOfMemory, usedMemory } from "../../keyspace/memory-limit.ts";
 import { Eviction, type EvictionOptions } from "./eviction.ts";
 import { LeaderOptions, limitOptions, seriesOptions, streamOptions } from "./leader-options.ts";
-import type { ClusterMemberOptions } from "../member-options.ts";
+import type { ClusterMemberOptions } from "../member/member-options.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import { admitWrite, refusalWhenFull, refusalWithoutSpace } from "../requests/write-admission.ts";
 import { diskOf, GrowthLimit, type GrowthLimitOptions, memoryOf } from "../space/growth-limit.ts";

@@ -6,7 +6,7 @@ import type { LeaderRequest } from "../../forwarding/link-calls.ts";
 import { witnessCountOf } from "../../raft/types.ts";
 import { levelOfShard } from "../../shard-state/remote-levels.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import { type Counted, countedBy } from "../requests/copy-counts.ts";
 import type { WantedCopies } from "../requests/copy-waits.ts";
 import { waitWord } from "../requests/leader-questions.ts";

@@ -18,7 +18,7 @@ import type { Network } from "../../peer/connection.ts";
 import { isAfter, type LogIndex, type Member, type NodeId } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import { haltErrors } from "../../resp/halt-errors.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import { askLeader, callNode, replyOf } from "../requests/node-call.ts";
 import type { Done } from "../../engine/requests/request.ts";
 

@@ -7,7 +7,7 @@ import type { Logger } from "../../base/logger.ts";
 import { type RunningTask, startTask, type Task } from "../../base/task.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import { StateRebuild, type StateRebuildOptions } from "./state-rebuild.ts";
 import { CommandFailure } from "../replica/command-failure.ts";
 

@@ -16,7 +16,7 @@ import type { DatabaseKey, Keyspace } from "../../keyspace/keyspace.ts";
 import type { CommandPosition, LogIndex, Member, NodeId } from "../../raft/types.ts";
 import { DiskError, failureOf } from "../../storage/disk/disk.ts";
 import { LogDamagedError, StorageError } from "../../storage/errors.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import type { MemberState } from "./halt-recovery.ts";
 import { CommandFailure, commandText, type NamedCommand } from "../replica/command-failure.ts";
 import { planForSkips } from "../replica/skipped-commands.ts";

@@ -7,7 +7,7 @@ import type { CommandTable } from "../../engine/table.ts";
 import { queryArgs } from "../../commands/search/delegation.ts";
 import { OwnCall } from "../../engine/requests/own-call.ts";
 import { type NodeId, noNode } from "../../raft/types.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import { ConnectionPool } from "../requests/connection-pool.ts";
 import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
 import { readBegan } from "../../engine/requests/pending-work.ts";

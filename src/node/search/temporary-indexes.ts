@@ -7,7 +7,7 @@ import type { CommandTable } from "../../engine/table.ts";
 import { indexesOf } from "../../search/indexes.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { isOnlyShard } from "../../shard-state/sharded-cluster.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import { type LeadingMember, ownClientOf, writeAs } from "../../engine/requests/own-call.ts";
 import { escapedBytes } from "../../base/byte-strings.ts";
 import { describedName } from "../../search/index-names.ts";

@@ -2,6 +2,7 @@
 // that and its own state (keyspace/snapshots/difference.ts). It sends the whole snapshot in force if the follower has no data, if the
 // difference is nearly as large, or if the follower could not use the last one. A witness gets only a place in the log.
 
+import { Backoff } from "../../base/backoff.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
 import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
@@ -67,13 +68,13 @@ const differenceShareMax = 0.5;
 const otherStateBytes = 2 * 1024 * 1024;
 const loadingPauseMs = 100;
 const withinEntryPauseMs = 2;
-const failurePauseMs = 1000;
 /** A follower for which no snapshot has been asked so long has caught up otherwise, or is gone. */
 const unaskedMsMax = 60_000;
 
 /** One for each member. */
 export class SnapshotSources {
   readonly #options: SnapshotSourcesOptions;
+  readonly #backoff = new Backoff("transfer");
   readonly #preparations = new Map<NodeId, Preparation>();
   /** Followers that could not use their last difference. */
   readonly #needingWhole = new Set<NodeId>();
@@ -164,9 +165,10 @@ export class SnapshotSources {
       { point, membership, owner, kind: "witness" },
       pausingChunks(keyspace),
     );
+    const pauseMs = this.#backoff.pauseAfter(typeof source !== "string");
     if (typeof source !== "string") return { ...source, rejected: () => undefined };
     this.#options.logger.warning(`A witness cannot get a snapshot: ${source}`);
-    yield* this.#pause(failurePauseMs);
+    yield* this.#pause(pauseMs);
     return null;
   }
 
@@ -233,6 +235,7 @@ export class SnapshotSources {
     preparation.index = point?.index ?? Infinity;
     try {
       const exported = yield* exportNewest({ clock, snapshots, tiering: member.tiering });
+      this.#backoff.reset();
       return exported === null ? null : sourceOf(exported, path);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -240,7 +243,7 @@ export class SnapshotSources {
         logger.warning(`A follower cannot get the data: ${error.message}`);
       this.#lastProblem = error.message;
       if (isSnapshotInDoubt(error)) member.compactor.renew();
-      yield* this.#pause(failurePauseMs);
+      yield* this.#pause(this.#backoff.failed());
       return null;
     }
   }

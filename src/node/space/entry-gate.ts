@@ -8,7 +8,7 @@
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { lastResortBytes } from "../../storage/disk/disk-reserve.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import type { SpaceGate } from "../replica/replica-options.ts";
 import type { DiskSpace } from "../snapshots/disk-space.ts";
 

@@ -9,7 +9,7 @@ import type { Disk } from "../../storage/disk/disk.ts";
 import type { SnapshotHead } from "../../storage/snapshots/snapshot-file.ts";
 import { TierCounters, TierDirectory, type TierDirectoryOptions } from "../../storage/tier/tier-directory.ts";
 import { TierFiles } from "../../storage/tier/tier-files.ts";
-import type { TierStatus } from "../status.ts";
+import type { TierStatus } from "../status/status.ts";
 import { checkSegmentFiles, readManifest } from "./checkpoint-files.ts";
 import { Corruption, type CorruptionOptions } from "./corruption.ts";
 import { checkResidentLimit, residentLimitOf, type ResidentLimitOptions } from "./resident-limit.ts";

@@ -7,7 +7,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Config } from "../../config/config.ts";
 import type { AppendEntries, LogIndex, NodeId, Term } from "../../raft/types.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import { isDataVoter, isInTouch } from "../membership/copies.ts";
 import type { PeerStatus } from "../../raft/peers.ts";
 

@@ -14,7 +14,7 @@ import { type LogIndex, type NodeId } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
-import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
 import { SharedSettings } from "../replica/shared-settings.ts";
 import { ConnectionPool } from "../requests/connection-pool.ts";
 import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";

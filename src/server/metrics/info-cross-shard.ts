@@ -1,6 +1,6 @@
 // What INFO shows about commands that use several shards.
 
-import type { KeyspaceStatus } from "../../node/status.ts";
+import type { KeyspaceStatus } from "../../node/status/status.ts";
 import type { CrossShardStatus } from "../../node/coordination/cross-shard/status.ts";
 import type { Field, Section } from "./info-section.ts";
 

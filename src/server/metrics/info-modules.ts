@@ -1,7 +1,7 @@
 // INFO about what Redis has in modules.
 
 import { builtInModules } from "../../commands/server/built-in-modules.ts";
-import type { SearchStatus } from "../../node/status.ts";
+import type { SearchStatus } from "../../node/status/status.ts";
 import type { Field, Section } from "./info-section.ts";
 import { escapedBytes } from "../../base/byte-strings.ts";
 

@@ -3,7 +3,7 @@
 
 import { featureLevel, vlotCommit, vlotVersion } from "../../base/version.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import type { PeerStatus, RaftStatus } from "../../node/status.ts";
+import type { PeerStatus, RaftStatus } from "../../node/status/status.ts";
 import { type Field, type PrintedSection, renderSections, type Section } from "./info-section.ts";
 
 /** The sections, each making its fields from a status of the moment. */

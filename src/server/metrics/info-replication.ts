@@ -4,7 +4,7 @@
 import { memberOffset, type RedisReplicaPort } from "../../engine/ports/redis-replicas.ts";
 import type { Address } from "../../config/option.ts";
 import type { ReplicationStream } from "../../keyspace/replication/replication-stream.ts";
-import type { PeerStatus, RaftStatus } from "../../node/status.ts";
+import type { PeerStatus, RaftStatus } from "../../node/status/status.ts";
 import type { Field } from "./info-section.ts";
 import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
 

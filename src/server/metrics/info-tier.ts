@@ -1,7 +1,7 @@
 // INFO's section about the tier: the values of this node in memory and on disk.
 
 import { escapedBytes } from "../../base/byte-strings.ts";
-import type { TierStatus } from "../../node/status.ts";
+import type { TierStatus } from "../../node/status/status.ts";
 import type { Field, Section } from "./info-section.ts";
 
 const keyBytesMax = 128;

@@ -7,7 +7,7 @@ import { redisVersion, vlotVersion } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import { formatPercentile } from "../../config/parse-value.ts";
 import type { LoadingStatus } from "../../node/replica/data-loading.ts";
-import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../node/status.ts";
+import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../node/status/status.ts";
 import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
 import { platform } from "../../platform/platform.ts";
 import { archiveSection } from "./info-archive.ts";

@@ -2,7 +2,7 @@
 // several nodes can be added up. `INFO workload_history` has a field for each time; health/history.ts reads them.
 
 import { isObserving } from "../../base/tool-client-name.ts";
-import type { StatusSource } from "../../node/status.ts";
+import type { StatusSource } from "../../node/status/status.ts";
 import type { CommandLedger } from "./command-statistics.ts";
 import type { Field } from "./info-section.ts";
 

@@ -4,7 +4,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { ServerPort } from "../../engine/ports/server-port.ts";
-import type { StatusSource } from "../../node/status.ts";
+import type { StatusSource } from "../../node/status/status.ts";
 import { InfoSections } from "../../health/info-fields.ts";
 import { MetricText } from "./metric-text.ts";
 import { addRaftMetrics } from "./raft-metrics.ts";

@@ -1,7 +1,7 @@
 // What Redis does not have: the cluster, its log and its snapshots, as this node sees them.
 
 import { type Problem, problems } from "../../base/problems.ts";
-import type { RaftStatus } from "../../node/status.ts";
+import type { RaftStatus } from "../../node/status/status.ts";
 import type { MetricText } from "./metric-text.ts";
 
 type Row = readonly [name: string, help: string, value: (status: RaftStatus) => number];

@@ -3,7 +3,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../../src/base/assert.ts";
-import type { ClusterMember } from "../../../src/node/cluster-member.ts";
+import type { ClusterMember } from "../../../src/node/member/cluster-member.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";

@@ -2,7 +2,7 @@
 // snapshot is looked at when it is put in force, made here or received, and at each start: as a power cut now would leave
 // it, it must load to what the log gives at its index, with the configuration as of then. And the log goes on from there.
 
-import type { ClusterMember } from "../../../src/node/cluster-member.ts";
+import type { ClusterMember } from "../../../src/node/member/cluster-member.ts";
 import { type LoadedState, StateLoader } from "../../../src/node/replica/state-loader.ts";
 import { storedSnapshot } from "../../../src/node/snapshots/held-checkpoint.ts";
 import type { LogIndex, NodeId } from "../../../src/raft/types.ts";

@@ -2,7 +2,7 @@
 
 import { expect } from "bun:test";
 import { assert } from "../../../src/base/assert.ts";
-import type { ClusterMember } from "../../../src/node/cluster-member.ts";
+import type { ClusterMember } from "../../../src/node/member/cluster-member.ts";
 import { VirtualWorld, type WorldOptions } from "../world/virtual-world.ts";
 import { type PromiseNumber, Violation } from "./violation.ts";
 import type { WorldInvariants } from "./world-invariants.ts";

@@ -2,7 +2,7 @@
 // log, its state machine, and what its disk holds for sure. A look costs little when nothing has changed, and else as much
 // as has: each entry is looked at once when it is appended, committed, synced and applied.
 
-import type { ClusterMember } from "../../../src/node/cluster-member.ts";
+import type { ClusterMember } from "../../../src/node/member/cluster-member.ts";
 import {
   type LogIndex,
   type Membership,

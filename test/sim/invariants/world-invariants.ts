@@ -18,7 +18,7 @@ import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/engine/table.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { planForSkips } from "../../../src/node/replica/skipped-commands.ts";
-import type { ClusterMember } from "../../../src/node/cluster-member.ts";
+import type { ClusterMember } from "../../../src/node/member/cluster-member.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
 import { FrameParser, frameType } from "../../../src/peer/frame.ts";
 import { decodeMessage } from "../../../src/peer/message-codec.ts";

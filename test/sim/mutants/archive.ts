@@ -28,7 +28,7 @@ export const archive = [
     summary: "compaction removes entries that the archive lacks",
     edits: [
       {
-        file: "node/member-parts.ts",
+        file: "node/member/member-parts.ts",
         find: "member.archiver?.unarchivedIndex ?? Infinity",
         replace: "Infinity",
       },

@@ -86,7 +86,7 @@ export const machines: readonly Mutant[] = [
     histories: "memberLiveness",
     edits: [
       {
-        file: "node/empty-node.ts",
+        file: "node/life/empty-node.ts",
         find: "if (this.formerMember === null) this.#bootstrapCluster(",
         replace: "if (true) this.#bootstrapCluster(",
       },

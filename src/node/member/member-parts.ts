@@ -1,26 +1,26 @@
 // Builds the parts of a cluster member that need many of its other parts. They reach those through `member` when they are called, so the
 // order of construction does not matter.
 
-import { leaderlessMark } from "../forwarding/kept-replies.ts";
-import { usersOf } from "../engine/permissions/users.ts";
-import type { TransportOptions } from "../peer/transport-options.ts";
-import { Transport } from "../peer/transport.ts";
-import { noNode } from "../raft/types.ts";
-import { Archiver } from "./archiving/archiver.ts";
-import { LeaderAnswers } from "./requests/leader-questions.ts";
-import { Indexing } from "./search/indexing.ts";
+import { leaderlessMark } from "../../forwarding/kept-replies.ts";
+import { usersOf } from "../../engine/permissions/users.ts";
+import type { TransportOptions } from "../../peer/transport-options.ts";
+import { Transport } from "../../peer/transport.ts";
+import { noNode } from "../../raft/types.ts";
+import { Archiver } from "../archiving/archiver.ts";
+import { LeaderAnswers } from "../requests/leader-questions.ts";
+import { Indexing } from "../search/indexing.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
-import { ProxyOrigin } from "../forwarding/proxy-origin.ts";
-import { ProxyTarget } from "../forwarding/proxy-target.ts";
-import { UnheardAnswers } from "../forwarding/unheard-answers.ts";
-import { allowedLevel } from "./membership/feature-level.ts";
+import { ProxyOrigin } from "../../forwarding/proxy-origin.ts";
+import { ProxyTarget } from "../../forwarding/proxy-target.ts";
+import { UnheardAnswers } from "../../forwarding/unheard-answers.ts";
+import { allowedLevel } from "../membership/feature-level.ts";
 import type { ClusterMember } from "./cluster-member.ts";
-import { IndexFiles } from "./search/index-files.ts";
-import { TemporaryIndexes } from "./search/temporary-indexes.ts";
-import { Compactor } from "./snapshots/compactor.ts";
-import { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
-import { Tiering } from "./tier/tiering.ts";
+import { IndexFiles } from "../search/index-files.ts";
+import { TemporaryIndexes } from "../search/temporary-indexes.ts";
+import { Compactor } from "../snapshots/compactor.ts";
+import { SnapshotExchange } from "../snapshots/snapshot-exchange.ts";
+import { Tiering } from "../tier/tiering.ts";
 
 /** The first request id is drawn below this, which leaves enough ids for the lifetime of a process. */
 const requestIdsMax = 2 ** 48;

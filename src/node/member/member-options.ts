@@ -1,23 +1,23 @@
 // What a member of a cluster is given, and what it tells the node that it is part of.
 
-import type { Archive } from "../archive/shard-archive.ts";
-import type { ExecutionEvents } from "../engine/execution-events.ts";
-import type { Definitions } from "../keyspace/definitions.ts";
-import type { HeartbeatThread } from "../peer/heartbeats/heartbeat-thread.ts";
-import type { LogIndex } from "../raft/types.ts";
-import type { ShardEnvironment } from "./coordination/member.ts";
-import type { NodeFiles } from "../storage/data-directory.ts";
-import type { Disk } from "../storage/disk/disk.ts";
-import type { ApplyMarkerStore } from "../storage/notes/apply-marker.ts";
-import type { SnapshotSize } from "../storage/snapshots/snapshot-file.ts";
-import type { IndexMemoryOptions } from "./search/index-memory.ts";
-import type { Advertised, AnnounceableHosts } from "./membership/relocation.ts";
-import type { SliceSchedulerOptions } from "../base/slice-scheduler.ts";
-import type { IndexFilesOptions } from "./search/index-files.ts";
-import type { LinkEnvironment } from "../peer/transport-options.ts";
-import type { ClusterClock } from "./agreement/cluster-clock.ts";
-import type { HistoryFault } from "./membership/history-fault.ts";
-import type { MemorySpaceOptions } from "./space/memory-space.ts";
+import type { Archive } from "../../archive/shard-archive.ts";
+import type { ExecutionEvents } from "../../engine/execution-events.ts";
+import type { Definitions } from "../../keyspace/definitions.ts";
+import type { HeartbeatThread } from "../../peer/heartbeats/heartbeat-thread.ts";
+import type { LogIndex } from "../../raft/types.ts";
+import type { ShardEnvironment } from "../coordination/member.ts";
+import type { NodeFiles } from "../../storage/data-directory.ts";
+import type { Disk } from "../../storage/disk/disk.ts";
+import type { ApplyMarkerStore } from "../../storage/notes/apply-marker.ts";
+import type { SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
+import type { IndexMemoryOptions } from "../search/index-memory.ts";
+import type { Advertised, AnnounceableHosts } from "../membership/relocation.ts";
+import type { SliceSchedulerOptions } from "../../base/slice-scheduler.ts";
+import type { IndexFilesOptions } from "../search/index-files.ts";
+import type { LinkEnvironment } from "../../peer/transport-options.ts";
+import type { ClusterClock } from "../agreement/cluster-clock.ts";
+import type { HistoryFault } from "../membership/history-fault.ts";
+import type { MemorySpaceOptions } from "../space/memory-space.ts";
 
 export interface ClusterMemberOptions
   extends

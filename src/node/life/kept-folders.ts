@@ -4,25 +4,25 @@
 //                                   It asks the leader instead if it is a witness, if it cannot tell, or if it lacks the space to catch up.
 //   diverged-<id>, recovered-<id>   they have writes that the cluster lacks, so only an operator deletes them
 
-import type { Timer } from "../base/clock.ts";
-import { isKeptReason, type KeptReason, keptReasons } from "../base/kept-reasons.ts";
-import { humanBytes } from "../base/numbers/human-bytes.ts";
-import { orNull } from "../base/or-null.ts";
-import type { Sliced } from "../base/slices.ts";
-import type { DataDirectory } from "../storage/data-directory.ts";
-import { DiskError } from "../storage/disk/disk.ts";
-import { formerMemberName, unknownMember } from "../storage/notes/former-member.ts";
+import type { Timer } from "../../base/clock.ts";
+import { isKeptReason, type KeptReason, keptReasons } from "../../base/kept-reasons.ts";
+import { humanBytes } from "../../base/numbers/human-bytes.ts";
+import { orNull } from "../../base/or-null.ts";
+import type { Sliced } from "../../base/slices.ts";
+import type { DataDirectory } from "../../storage/data-directory.ts";
+import { DiskError } from "../../storage/disk/disk.ts";
+import { formerMemberName, unknownMember } from "../../storage/notes/former-member.ts";
 import {
   deleteFolder,
   type FormerHistory,
   measureFolder,
   readFormerHistory,
-} from "../storage/set-aside-files.ts";
-import { discardedName, setAsideAmong, type SetAsideFolder } from "../storage/set-aside.ts";
-import { type HistoryVerdict, judgeHistory } from "./agreement/former-history.ts";
-import type { ClusterMember } from "./cluster-member.ts";
-import type { ClusterNodeOptions } from "./node-options.ts";
-import { callNode, replyOf } from "./requests/node-call.ts";
+} from "../../storage/set-aside-files.ts";
+import { discardedName, setAsideAmong, type SetAsideFolder } from "../../storage/set-aside.ts";
+import { type HistoryVerdict, judgeHistory } from "../agreement/former-history.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
+import type { ClusterNodeOptions } from "../node-options.ts";
+import { callNode, replyOf } from "../requests/node-call.ts";
 
 export interface KeptFolder {
   readonly path: string;

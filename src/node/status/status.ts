@@ -1,26 +1,26 @@
 // The numbers of a node that INFO shows: a picture of the moment, made on demand. The node fills it; who prints it knows
 // only these records.
 
-import type { Address } from "../config/option.ts";
-import type { LongWait } from "../engine/requests/request.ts";
-import type { PrefixCounts } from "../keyspace/prefix-use.ts";
-import type { FormerMember } from "../storage/notes/former-member.ts";
-import type { ArchiveStatus } from "./archiving/archive-progress.ts";
-import type { CrossShardStatus } from "./coordination/cross-shard/status.ts";
-import type { KeptFolder } from "./kept-folders.ts";
+import type { Address } from "../../config/option.ts";
+import type { LongWait } from "../../engine/requests/request.ts";
+import type { PrefixCounts } from "../../keyspace/prefix-use.ts";
+import type { FormerMember } from "../../storage/notes/former-member.ts";
+import type { ArchiveStatus } from "../archiving/archive-progress.ts";
+import type { CrossShardStatus } from "../coordination/cross-shard/status.ts";
+import type { KeptFolder } from "../life/kept-folders.ts";
 import type { LeaderHistory } from "./leader-history.ts";
-import type { NamedCommand } from "./replica/command-failure.ts";
-import type { LoadingStatus } from "./replica/data-loading.ts";
-import type { ScriptStatus } from "../commands/scripting/status.ts";
-import type { SlowSyncs } from "./replica/sync-statistics.ts";
-import type { LinkState } from "../peer/outgoing-link.ts";
-import type { LogIndex, NodeId, Role, Term } from "../raft/types.ts";
-import type { StayingKey } from "../keyspace/tier/replacement.ts";
-import type { TierCounters } from "../storage/tier/tier-directory.ts";
-import type { Problem } from "../base/problems.ts";
-import type { LostWrites } from "../storage/notes/replacement-note.ts";
-import type { ForeignCall } from "./membership/foreign-calls.ts";
-import type { DatabaseKey } from "../keyspace/keyspace.ts";
+import type { NamedCommand } from "../replica/command-failure.ts";
+import type { LoadingStatus } from "../replica/data-loading.ts";
+import type { ScriptStatus } from "../../commands/scripting/status.ts";
+import type { SlowSyncs } from "../replica/sync-statistics.ts";
+import type { LinkState } from "../../peer/outgoing-link.ts";
+import type { LogIndex, NodeId, Role, Term } from "../../raft/types.ts";
+import type { StayingKey } from "../../keyspace/tier/replacement.ts";
+import type { TierCounters } from "../../storage/tier/tier-directory.ts";
+import type { Problem } from "../../base/problems.ts";
+import type { LostWrites } from "../../storage/notes/replacement-note.ts";
+import type { ForeignCall } from "../membership/foreign-calls.ts";
+import type { DatabaseKey } from "../../keyspace/keyspace.ts";
 
 /** The life of a node, in RedisRaft's words, and two of ours: `replacing` a node whose files are damaged, and `diverged` from its cluster. */
 export type NodeState = "uninitialized" | "joining" | "replacing" | "diverged" | "loading" | "up";

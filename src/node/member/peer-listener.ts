@@ -1,11 +1,11 @@
 // Routes what the transport reports (messages, proxied requests, links that open and close) to the parts of a cluster member.
 
-import type { Clock } from "../base/clock.ts";
-import type { Logger } from "../base/logger.ts";
-import type { Channel } from "../peer/hello.ts";
-import type { Direction, TransportListener } from "../peer/transport.ts";
-import type { Raft } from "../raft/raft.ts";
-import type { NodeId } from "../raft/types.ts";
+import type { Clock } from "../../base/clock.ts";
+import type { Logger } from "../../base/logger.ts";
+import type { Channel } from "../../peer/hello.ts";
+import type { Direction, TransportListener } from "../../peer/transport.ts";
+import type { Raft } from "../../raft/raft.ts";
+import type { NodeId } from "../../raft/types.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import type { MemberEvents } from "./member-options.ts";
 

@@ -1,7 +1,7 @@
 // The recent leaders as this node saw them, so that operators can tell a stable cluster from one with frequent elections.
 
-import type { NodeId, Term } from "../raft/types.ts";
-import { noNode } from "../raft/types.ts";
+import type { NodeId, Term } from "../../raft/types.ts";
+import { noNode } from "../../raft/types.ts";
 
 export interface LeaderChange {
   /** Seconds since 1970, by this node's clock. */

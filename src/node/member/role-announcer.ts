@@ -1,8 +1,8 @@
 // Tells the heartbeat thread and the log when the role, the term or the leader has changed.
 
-import { noStanding } from "../peer/heartbeats/busy-messages.ts";
-import { type NodeId, noNode, type Role, type Term } from "../raft/types.ts";
-import type { Logger } from "../base/logger.ts";
+import { noStanding } from "../../peer/heartbeats/busy-messages.ts";
+import { type NodeId, noNode, type Role, type Term } from "../../raft/types.ts";
+import type { Logger } from "../../base/logger.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 
 type AnnouncingMember = Pick<

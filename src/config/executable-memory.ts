@@ -1,7 +1,7 @@
 // The JavaScript engine needs writable, executable memory: for compiled code, which is ten times as fast as the interpreter, and
 // for its calls to the system. A service manager can forbid such memory, and a limit on the address space can leave none for it.
 
-import { ConfigError, startExitStatus } from "../config/config-error.ts";
+import { ConfigError, startExitStatus } from "./config-error.ts";
 import { type AddressSpaceLimit, platform } from "../platform/platform.ts";
 
 /** The engine reserves 1 GB for its heap and then 1 GB for code. On x64, that has succeeded under all limits that were tried from 2.3 GB on. */

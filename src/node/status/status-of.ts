@@ -1,10 +1,10 @@
 // Fills the records of `status.ts` from a node at work.
 
-import { scriptStatusOf } from "../commands/scripting/status.ts";
-import type { Keyspace } from "../keyspace/keyspace.ts";
-import { indexesOf } from "../search/indexes.ts";
-import type { ClusterMember } from "./cluster-member.ts";
-import { priorityOf } from "./membership/leader-priority.ts";
+import { scriptStatusOf } from "../../commands/scripting/status.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { indexesOf } from "../../search/indexes.ts";
+import type { ClusterMember } from "../member/cluster-member.ts";
+import { priorityOf } from "../membership/leader-priority.ts";
 import type {
   KeyspaceStatus,
   Mismatch,
@@ -13,9 +13,9 @@ import type {
   SnapshotStatus,
   TierStatus,
 } from "./status.ts";
-import { describedName } from "../search/index-names.ts";
-import { refusals } from "../peer/hello.ts";
-import { type NodeId, witnessCountOf } from "../raft/types.ts";
+import { describedName } from "../../search/index-names.ts";
+import { refusals } from "../../peer/hello.ts";
+import { type NodeId, witnessCountOf } from "../../raft/types.ts";
 
 /** What INFO tells of a member. */
 type ShownMember = Pick<

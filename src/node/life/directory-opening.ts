@@ -2,21 +2,21 @@
 // a liveness probe must get its answer meanwhile. Then a node at a new address makes sure that it is no copy (membership/address-claim.ts),
 // and an empty node with `init` waits a moment for the call of an existing cluster (membership/init-guard.ts).
 
-import type { Sliced } from "../base/slices.ts";
-import { DataDirectory } from "../storage/data-directory.ts";
-import { DiskError } from "../storage/disk/disk.ts";
-import { StorageError } from "../storage/errors.ts";
-import type { UsersFile } from "../storage/notes/users-note.ts";
-import { segmentSizeOf } from "./configured.ts";
-import type { ClusterNodeOptions } from "./node-options.ts";
-import type { LoadingStatus } from "./replica/data-loading.ts";
-import { definitionsIn } from "./replica/users-in-force.ts";
-import type { Timer } from "../base/clock.ts";
-import { isSameAddress } from "../peer/hello.ts";
-import { recordedNode } from "../storage/recorded-node.ts";
-import { AddressClaim } from "./membership/address-claim.ts";
-import { callWaitMs } from "./membership/foreign-calls.ts";
-import { placeProblem } from "./membership/new-node.ts";
+import type { Sliced } from "../../base/slices.ts";
+import { DataDirectory } from "../../storage/data-directory.ts";
+import { DiskError } from "../../storage/disk/disk.ts";
+import { StorageError } from "../../storage/errors.ts";
+import type { UsersFile } from "../../storage/notes/users-note.ts";
+import { segmentSizeOf } from "../configured.ts";
+import type { ClusterNodeOptions } from "../node-options.ts";
+import type { LoadingStatus } from "../replica/data-loading.ts";
+import { definitionsIn } from "../replica/users-in-force.ts";
+import type { Timer } from "../../base/clock.ts";
+import { isSameAddress } from "../../peer/hello.ts";
+import { recordedNode } from "../../storage/recorded-node.ts";
+import { AddressClaim } from "../membership/address-claim.ts";
+import { callWaitMs } from "../membership/foreign-calls.ts";
+import { placeProblem } from "../membership/new-node.ts";
 
 /** Most directories are open within the first slice, before any client is served. */
 const firstSliceMs = 500;

@@ -1,32 +1,32 @@
 // How a node without a cluster becomes a member: it bootstraps a cluster or joins one, as its options or a command say. A directory
 // that has belonged to a member bootstraps one only on an operator's command (membership/former-member-search.ts).
 
-import { randomHex } from "../base/random.ts";
-import type { Address } from "../config/option.ts";
-import { formatAddress } from "../config/parse-value.ts";
-import { isWitness } from "../config/witness-role.ts";
-import type { InitResult } from "../engine/ports/membership-port.ts";
-import type { Done } from "../engine/requests/request.ts";
-import { type NodeId, noNode } from "../raft/types.ts";
-import { errorFor, errors } from "../resp/errors.ts";
-import { witnessErrors } from "../resp/witness-errors.ts";
-import type { SlotRange } from "../shard-state/slots.ts";
-import type { DataDirectory } from "../storage/data-directory.ts";
-import { afterReset, type FormerMember } from "../storage/notes/former-member.ts";
-import type { Identity } from "../storage/notes/identity.ts";
-import type { ClusterClock } from "./agreement/cluster-clock.ts";
-import { credentialsOf, firstSlotsOf } from "./configured.ts";
-import { AddressChoice } from "./membership/address-choice.ts";
-import { drawNodeId } from "./membership/administration.ts";
-import type { BootstrapState } from "./membership/bootstrap-state.ts";
-import { Bootstrap } from "./membership/bootstrap.ts";
-import { bootstrapLevel } from "./membership/feature-level.ts";
-import { firstState } from "./membership/first-state.ts";
-import type { ForeignCall, ForeignCalls } from "./membership/foreign-calls.ts";
-import { FormerMemberSearch, type SearchCause } from "./membership/former-member-search.ts";
-import { Joiner, type JoinFailure, type JoinRequest } from "./membership/join.ts";
-import { newNodeId, placeProblem, placeRequest } from "./membership/new-node.ts";
-import type { ClusterNodeOptions } from "./node-options.ts";
+import { randomHex } from "../../base/random.ts";
+import type { Address } from "../../config/option.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { isWitness } from "../../config/witness-role.ts";
+import type { InitResult } from "../../engine/ports/membership-port.ts";
+import type { Done } from "../../engine/requests/request.ts";
+import { type NodeId, noNode } from "../../raft/types.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
+import { witnessErrors } from "../../resp/witness-errors.ts";
+import type { SlotRange } from "../../shard-state/slots.ts";
+import type { DataDirectory } from "../../storage/data-directory.ts";
+import { afterReset, type FormerMember } from "../../storage/notes/former-member.ts";
+import type { Identity } from "../../storage/notes/identity.ts";
+import type { ClusterClock } from "../agreement/cluster-clock.ts";
+import { credentialsOf, firstSlotsOf } from "../configured.ts";
+import { AddressChoice } from "../membership/address-choice.ts";
+import { drawNodeId } from "../membership/administration.ts";
+import type { BootstrapState } from "../membership/bootstrap-state.ts";
+import { Bootstrap } from "../membership/bootstrap.ts";
+import { bootstrapLevel } from "../membership/feature-level.ts";
+import { firstState } from "../membership/first-state.ts";
+import type { ForeignCall, ForeignCalls } from "../membership/foreign-calls.ts";
+import { FormerMemberSearch, type SearchCause } from "../membership/former-member-search.ts";
+import { Joiner, type JoinFailure, type JoinRequest } from "../membership/join.ts";
+import { newNodeId, placeProblem, placeRequest } from "../membership/new-node.ts";
+import type { ClusterNodeOptions } from "../node-options.ts";
 
 /** How long JOIN waits for this node to become a voter before it answers anyway. */
 const joinSettleMs = 2000;

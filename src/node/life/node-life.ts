@@ -1,5 +1,5 @@
 // The life cycle of a node: uninitialized, joining, a member, removed. How it becomes a member is in `empty-node.ts`, what a member does
-// in `cluster-member.ts`, and what the rest of the server sees of the cluster in `cluster-node.ts`.
+// in `member/cluster-member.ts`, and what the rest of the server sees of the cluster in `cluster-node.ts`.
 //
 //    uninitialized ──INIT──► up            (the first node)
 //         │  ▲
@@ -14,38 +14,38 @@
 // A node that leaves at its own client's request is uninitialized again, once its files are archived. So is a removed node of `processes`,
 // which no supervisor would restart: it asks to join again, and exits only if the cluster refuses that.
 
-import { formatAddress } from "../config/parse-value.ts";
-import type { InitResult, LifePort } from "../engine/ports/membership-port.ts";
-import { afterReset, type FormerMember } from "../storage/notes/former-member.ts";
-import type { FormerHistory } from "../storage/set-aside-files.ts";
-import { type HistoryVerdict, judgeHistory } from "./agreement/former-history.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import type { InitResult, LifePort } from "../../engine/ports/membership-port.ts";
+import { afterReset, type FormerMember } from "../../storage/notes/former-member.ts";
+import type { FormerHistory } from "../../storage/set-aside-files.ts";
+import { type HistoryVerdict, judgeHistory } from "../agreement/former-history.ts";
 import { EmptyNode, type Prospect } from "./empty-node.ts";
 import { KeptFolders } from "./kept-folders.ts";
-import { reachNode } from "./membership/address-probe.ts";
-import { joinTextOf } from "./membership/former-member-search.ts";
-import { roleProblem } from "./witness/role-check.ts";
-import { LeaderHistory } from "./leader-history.ts";
-import { assert } from "../base/assert.ts";
-import { randomHex } from "../base/random.ts";
-import type { Address } from "../config/option.ts";
-import { hasFinalRole, type LogIndex, type NodeId, noNode } from "../raft/types.ts";
-import { errors } from "../resp/errors.ts";
-import type { SlotRange } from "../shard-state/slots.ts";
-import type { DataDirectory, NodeFiles } from "../storage/data-directory.ts";
-import { DiskError } from "../storage/disk/disk.ts";
-import { isDamage, StorageError } from "../storage/errors.ts";
-import { bootstrapFields } from "./membership/bootstrap-state.ts";
-import { ClusterMember } from "./cluster-member.ts";
+import { reachNode } from "../membership/address-probe.ts";
+import { joinTextOf } from "../membership/former-member-search.ts";
+import { roleProblem } from "../witness/role-check.ts";
+import { LeaderHistory } from "../status/leader-history.ts";
+import { assert } from "../../base/assert.ts";
+import { randomHex } from "../../base/random.ts";
+import type { Address } from "../../config/option.ts";
+import { hasFinalRole, type LogIndex, type NodeId, noNode } from "../../raft/types.ts";
+import { errors } from "../../resp/errors.ts";
+import type { SlotRange } from "../../shard-state/slots.ts";
+import type { DataDirectory, NodeFiles } from "../../storage/data-directory.ts";
+import { DiskError } from "../../storage/disk/disk.ts";
+import { isDamage, StorageError } from "../../storage/errors.ts";
+import { bootstrapFields } from "../membership/bootstrap-state.ts";
+import { ClusterMember } from "../member/cluster-member.ts";
 import { DirectoryOpening } from "./directory-opening.ts";
-import { rulesAt } from "../base/level-rules.ts";
-import { ClusterClock } from "./agreement/cluster-clock.ts";
-import { copyError, runsAt } from "./membership/address-claim.ts";
-import { type HistoryFault, recordHistoryFault } from "./membership/history-fault.ts";
-import { InitGuard, type PlaceTaker } from "./membership/init-guard.ts";
-import type { ClusterNodeOptions } from "./node-options.ts";
-import type { Done } from "../engine/requests/request.ts";
-import { noteDamageAtWork, Replacement } from "./membership/replacement.ts";
-import type { NodeState } from "./status.ts";
+import { rulesAt } from "../../base/level-rules.ts";
+import { ClusterClock } from "../agreement/cluster-clock.ts";
+import { copyError, runsAt } from "../membership/address-claim.ts";
+import { type HistoryFault, recordHistoryFault } from "../membership/history-fault.ts";
+import { InitGuard, type PlaceTaker } from "../membership/init-guard.ts";
+import type { ClusterNodeOptions } from "../node-options.ts";
+import type { Done } from "../../engine/requests/request.ts";
+import { noteDamageAtWork, Replacement } from "../membership/replacement.ts";
+import type { NodeState } from "../status/status.ts";
 
 const leaveDelayMs = 300;
 

@@ -1,18 +1,18 @@
 // Passes events on to the parts of a cluster member, in a fixed order: entries were applied, a snapshot was loaded, time has passed.
 
-import { memberJobs } from "./jobs/member-jobs.ts";
-import { Scheduler } from "./jobs/scheduler.ts";
-import { RemovalCheck } from "./membership/removal-check.ts";
-import { CommitAnnouncer } from "./replica/commit-announcer.ts";
-import type { DataLoading } from "./replica/data-loading.ts";
-import { LeaderPriority } from "./membership/leader-priority.ts";
+import { memberJobs } from "../jobs/member-jobs.ts";
+import { Scheduler } from "../jobs/scheduler.ts";
+import { RemovalCheck } from "../membership/removal-check.ts";
+import { CommitAnnouncer } from "../replica/commit-announcer.ts";
+import type { DataLoading } from "../replica/data-loading.ts";
+import { LeaderPriority } from "../membership/leader-priority.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
-import { type LoadedState, type Loading, loadState, type PrepareTier } from "./replica/state-loader.ts";
-import { UndecodableValues } from "./replica/undecodable-values.ts";
-import { UsersInForce } from "./replica/users-in-force.ts";
-import type { LogIndex } from "../raft/types.ts";
-import { type DiskError, failureOf } from "../storage/disk/disk.ts";
-import type { StorageError } from "../storage/errors.ts";
+import { type LoadedState, type Loading, loadState, type PrepareTier } from "../replica/state-loader.ts";
+import { UndecodableValues } from "../replica/undecodable-values.ts";
+import { UsersInForce } from "../replica/users-in-force.ts";
+import type { LogIndex } from "../../raft/types.ts";
+import { type DiskError, failureOf } from "../../storage/disk/disk.ts";
+import type { StorageError } from "../../storage/errors.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 
 export interface MemberReactionsOptions extends ClusterMemberOptions {

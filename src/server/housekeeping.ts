@@ -14,8 +14,11 @@ import type { Server } from "./server.ts";
 const housekeepingMs = 250;
 /** The interval while the node is idle: each round wakes the process and opens files, which then takes 0.5 ms. */
 const restMs = 5000;
-/** An idle node or a witness releases its mapped files if more than this is resident. It needs 20 MB to work. */
-const idleFileBytesMax = 32 * 1024 * 1024;
+/**
+ * An idle node or a witness releases its mapped files if more than this is resident. Within seconds, an idle node maps about 33 MB
+ * again, so it needs a higher limit after the first release: to release them repeatedly took a third of its CPU time.
+ */
+const fileBytesMax = { first: 32 * 1024 * 1024, again: 40 * 1024 * 1024 } as const;
 /** In a larger process mapped files matter little, and measuring them makes the system scan all pages: 60 ms for 4 GB. */
 const largeProcessBytes = 512 * 1024 * 1024;
 
@@ -30,6 +33,8 @@ export class Housekeeping {
   readonly #options: HousekeepingOptions;
   #timer: Timer | null = null;
   #isIdle = false;
+  /** Mapped files have been released since the node became idle. */
+  #hasReleased = false;
   #readsBeforeIdle = 0;
   #leftBytes = bytesLeftBehind();
 
@@ -87,7 +92,16 @@ export class Housekeeping {
     Spares.dropUnused();
     this.#readsBeforeIdle = statistics.readsProcessed;
     if (rss - files >= largeProcessBytes) mappedFiles.keepProgram();
-    else if ((this.#isIdle || cluster.isWitness) && files > idleFileBytesMax) mappedFiles.release();
+    else this.#releaseFiles(files);
+  }
+
+  #releaseFiles(residentBytes: number): void {
+    const { cluster, mappedFiles } = this.#options;
+    this.#hasReleased &&= this.#isIdle;
+    if (!this.#isIdle && !cluster.isWitness) return;
+    if (residentBytes <= (this.#hasReleased ? fileBytesMax.again : fileBytesMax.first)) return;
+    mappedFiles.release();
+    this.#hasReleased = !cluster.isWitness;
   }
 
   /** No client has done anything for a while, and none has to be closed later. */

@@ -1,9 +1,6 @@
 // Everything that must hold before a change is taken, in order of speed. Closes with one line: `N passed, N failed`. A stage without
 // tests counts as one check.
 
-import { Glob } from "bun";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import {
   helmLeftOut,
   leftOut,
@@ -13,19 +10,12 @@ import {
   s3LeftOut,
 } from "./comparisons.ts";
 import { hardlyCompiling, lessCompiling, withinRunner } from "./runtime-settings.ts";
-import { check, nodesFolder, removeFolders, reports, root, tests } from "./stage-commands.ts";
+import { check, inParallel, nodesFolder, removeNodesFolder, tests } from "./stage-commands.ts";
 import { runStages, type Stage } from "./stages.ts";
 import { upgradesLeftOut } from "./support/history.ts";
 import { sized } from "./support/long-tests.ts";
 
-/** Tests in which busy nodes must keep their leader have the machine to themselves. */
-const timed = "test/integration/timed/*.test.ts";
-/** This one has its files on a disk. The others have election timeouts that are shorter than a slow sync. */
-const timedOnDisk = "test/integration/timed/fairness.test.ts";
-const timedInMemory = [...new Glob(timed).scanSync(root)].filter((file) => file !== timedOnDisk).sort();
-
-/** Tests that run whole nodes in this process, under virtual time. */
-const simulated = ["sim", "jepsen", "hostile", "raft"];
+import { testFiles } from "./test-files.ts";
 
 /** The simulator's runs. The simulated tests include a few histories, and CI runs more of each kind: proofs.ts. */
 const simulations = sized<Readonly<Record<string, readonly string[]>>>({
@@ -42,19 +32,29 @@ const simulations = sized<Readonly<Record<string, readonly string[]>>>({
   },
 });
 
-/** The integration tests that take longest start first, so that the stage does not end with one file running and a core idle. */
-const slowFiles = [
-  "data/{redis-data,following,following-servers}",
-  "archive/accident",
-  "clients/{applications,standalone,cluster-clients,interleaved.oracle}",
-  "cluster/{failover,processes,shard-backup,shards,startup,upgrade,rejoin}",
-  "cross-shard/{change-feed,differential,keyless,resharding,search}",
-  "redis-replicas/random-load",
-  "faults/{names,nemesis,tls-input}",
-  "operators/{console,procedures}",
-];
+const inMemory = { TMPDIR: nodesFolder };
 
-const slowFirst = `--timings=${writeTimings()}`;
+/** `npm test` leaves the less common scenarios, and most timed ones, to CI: proofs.ts. */
+const scenarioStages = sized<readonly Stage[]>({
+  quick: [
+    {
+      name: "scenarios",
+      run: () =>
+        tests("scenarios", [...testFiles.commonScenarios, ...inParallel(4)], {
+          ...hardlyCompiling,
+          ...inMemory,
+        }),
+    },
+  ],
+  long: [
+    {
+      name: "scenarios",
+      run: () =>
+        tests("scenarios", [...testFiles.scenarios, ...inParallel(3)], { ...lessCompiling, ...inMemory }),
+    },
+    { name: "timed", run: () => tests("timed", testFiles.timedInMemory, inMemory) },
+  ],
+});
 
 const stages: readonly Stage[] = [
   { name: "types", run: () => check(["check", "--no-script"]) },
@@ -65,54 +65,22 @@ const stages: readonly Stage[] = [
     name: "format",
     run: () => check(["fmt", "--no-script", "--check", "src", "test", "build.ts"]),
   },
+  // One worker more than there are processors, of two: some of these tests wait.
   {
     name: "unit",
-    run: () =>
-      tests(
-        "unit",
-        [
-          // One more than there are processors, of two: some tests wait for what takes its time.
-          "--parallel=3",
-          "--no-isolate",
-          `--path-ignore-patterns=test/{integration,bench/timed,${simulated.join(",")}}/**`,
-        ],
-        { ...withinRunner, TMPDIR: nodesFolder },
-      ),
+    run: () => tests("unit", [...testFiles.unit, ...inParallel(3)], { ...withinRunner, ...inMemory }),
   },
   {
     name: "simulated",
-    run: () =>
-      tests(
-        "simulated",
-        ["--parallel", "--no-isolate", ...simulated.map((name) => `./test/${name}/`)],
-        withinRunner,
-      ),
+    run: () => tests("simulated", [...testFiles.simulated, "--parallel", "--no-isolate"], withinRunner),
   },
   ...Object.entries(simulations).map(([name, args]) => ({
     name,
     run: () => check(["test/sim/simulate.ts", ...args], withinRunner),
   })),
   { name: "build", run: () => check(["build.ts"]) },
-  {
-    name: "integration",
-    run: () =>
-      tests(
-        "integration",
-        [
-          "./test/integration/",
-          `--parallel=${sized({ quick: 4, long: 3 })}`,
-          slowFirst,
-          "--no-isolate",
-          `--path-ignore-patterns=${timed}`,
-        ],
-        {
-          ...sized<Record<string, string>>({ quick: hardlyCompiling, long: lessCompiling }),
-          TMPDIR: nodesFolder,
-        },
-      ),
-  },
-  { name: "timed", run: () => tests("timed", timedInMemory.map(pathOf), { TMPDIR: nodesFolder }) },
-  { name: "on disk", run: () => tests("on-disk", [pathOf(timedOnDisk)]) },
+  ...scenarioStages,
+  { name: "on disk", run: () => tests("on-disk", testFiles.timedOnDisk) },
 ];
 
 const isWell = runStages(stages, {
@@ -125,25 +93,8 @@ const isWell = runStages(stages, {
     ...helmLeftOut(),
     ...upgradesLeftOut(),
     ...platformsLeftOut(),
+    ...sized({ quick: ["npm run test:proofs has the slower tests, and more simulator seeds."], long: [] }),
   ],
 });
-removeFolders();
+removeNodesFolder();
 process.exit(isWell ? 0 : 1);
-
-/** Writes the durations by which `bun test` orders files; only their order matters. Returns the path. */
-function writeTimings(): string {
-  const slow = slowFiles.map((pattern) => new Glob(`test/integration/${pattern}.test.ts`));
-  const files: Record<string, number> = {};
-  for (const file of new Glob("test/integration/**/*.test.ts").scanSync(root))
-    files[file] = slow.some((glob) => glob.match(file)) ? 10_000 : 1000;
-  // At its full size, this file takes a third of the stage's time.
-  files["test/integration/cross-shard/whole-scripts.test.ts"] = sized({ quick: 10_000, long: 100_000 });
-  const path = join(reports, "timings.json");
-  writeFileSync(path, JSON.stringify({ version: 1, files }));
-  return path;
-}
-
-/** As `bun test` takes it for a path, not for a part of a name. */
-function pathOf(file: string): string {
-  return `./${file}`;
-}

@@ -1,12 +1,11 @@
-// `npm run test:proofs`: fixed simulator seeds of every kind, planted bugs, and the long scenarios on the executable. CI runs it after
-// `npm test`. Closes with one line: `N passed, N failed`.
+// `npm run test:proofs`: the tests that `npm test` leaves out for their time, fixed simulator seeds of every kind, and planted bugs. CI
+// runs it after `npm test`. Closes with one line: `N passed, N failed`.
 
-import { Glob } from "bun";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { lessCompiling, withinRunner } from "./runtime-settings.ts";
-import { check, nodesFolder, removeFolders, root, tests } from "./stage-commands.ts";
+import { hardlyCompiling, lessCompiling, withinRunner } from "./runtime-settings.ts";
+import { check, inParallel, nodesFolder, removeNodesFolder, tests } from "./stage-commands.ts";
 import { runStages } from "./stages.ts";
+import { longMark } from "./support/long-tests.ts";
+import { testFiles, withLongTests } from "./test-files.ts";
 
 const runs = {
   simulator: ["--seeds", "60"],
@@ -95,22 +94,24 @@ const seedsPerBugMax = 200;
 const simulate = (args) => check(["test/sim/simulate.ts", ...args], withinRunner);
 
 /** Commands, failovers, and the counts of work and allocations run with the compiler as users have it. */
-const withShippedCompiler = /^test\/(commands|server)\/|failover|differential|applications|nemesis|commands/;
+const isAsShipped = (file) =>
+  /^\.\/test\/(commands\/growth|server\/allocation|integration\/.*(failover|differential|applications|nemesis|commands))/.test(
+    file,
+  );
+const isOptimizedLess = (file) => !isAsShipped(file);
 
-/** With the sizes of the quick run. */
-function longScenarios(isShipped) {
-  const files = [...new Glob("test/**/*.test.ts").scanSync(root)]
-    .filter((file) => /^test\/(integration|commands\/growth|server\/allocation)\//.test(file))
-    .filter((file) => !file.includes("/timed/") && /\blong\(/.test(readFileSync(join(root, file), "utf8")))
-    .filter((file) => withShippedCompiler.test(file) === isShipped)
-    .sort()
-    .map((file) => `./${file}`);
-  return tests(`long-scenarios-${isShipped}`, [...files, "--parallel=3", "--no-isolate"], {
-    ...(isShipped ? {} : lessCompiling),
-    LONG_TESTS: "small",
-    TMPDIR: nodesFolder,
-  });
+const inMemory = { TMPDIR: nodesFolder };
+const withLong = { ...inMemory, LONG_TESTS: "small" };
+
+/** The long tests of these files, without the plain ones. */
+function longTests(name, files, environment) {
+  const args = [...withLongTests(files), `--test-name-pattern=${longMark}`, ...inParallel(3)];
+  return tests(name, args, { ...environment, ...withLong });
 }
+
+const inRunner = [...testFiles.unit, ...testFiles.simulated];
+const shippedFiles = [...testFiles.unit, ...testFiles.scenarios].filter(isAsShipped);
+const otherScenarios = testFiles.otherScenarios.filter(isOptimizedLess);
 
 const hunt = () =>
   simulate([
@@ -121,12 +122,22 @@ const hunt = () =>
   ]);
 
 const stages = [
+  { name: "long unit", run: () => longTests("long-unit", inRunner.filter(isOptimizedLess), withinRunner) },
   ...Object.entries(runs).map(([name, args]) => ({ name, run: () => simulate(args) })),
   { name: "planted bugs", run: hunt },
   { name: "build", run: () => check(["build.ts"]) },
-  { name: "scenarios", run: () => longScenarios(false) },
-  { name: "as shipped", run: () => longScenarios(true) },
+  {
+    name: "scenarios",
+    run: () =>
+      tests("other-scenarios", [...otherScenarios, ...inParallel(4)], { ...hardlyCompiling, ...inMemory }),
+  },
+  {
+    name: "long",
+    run: () => longTests("long-scenarios", testFiles.scenarios.filter(isOptimizedLess), lessCompiling),
+  },
+  { name: "as shipped", run: () => tests("as-shipped", [...shippedFiles, ...inParallel(3)], withLong) },
+  { name: "timed", run: () => tests("timed", testFiles.timedInMemory, inMemory) },
 ];
 const isWell = runStages(stages, { print: console.log, nowMs: () => Bun.nanoseconds() / 1e6, leftOut: [] });
-removeFolders();
+removeNodesFolder();
 process.exit(isWell ? 0 : 1);

@@ -1,21 +1,36 @@
 // Runs Bun for a stage of `npm test` or `npm run test:proofs`, and counts what has passed.
 
-import { mkdtempSync, readFileSync, rmSync, statfsSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { testFiles } from "./test-files.ts";
 import { countTests, failuresIn, type TestCount } from "./test-report.ts";
 
 /** `npm test -- --verbose` also lists the tests that pass. */
 const isVerbose = Bun.argv.includes("--verbose");
 
 export const root = join(import.meta.dir, "..");
-export const reports = mkdtempSync(join(tmpdir(), "vlot-gate-"));
+/** The JUnit report of each stage, with the time of each test. They stay until the next run. */
+const reports = join(root, "dist", "test-reports");
+mkdirSync(reports, { recursive: true });
 /** Where tests have their files: in memory if there is room, so that a slow disk does not slow them. */
 export const nodesFolder = mkdtempSync(join(roomInMemory() ? "/dev/shm" : tmpdir(), "vlot-nodes-"));
 
 /** To be called after the last stage. */
-export function removeFolders(): void {
-  for (const folder of [reports, nodesFolder]) rmSync(folder, { recursive: true });
+export function removeNodesFolder(): void {
+  rmSync(nodesFolder, { recursive: true });
+}
+
+/** The flags with which `count` workers share the files, and start with the slow ones. */
+export function inParallel(count: number): string[] {
+  const path = join(reports, "timings.json");
+  // Only the order of the durations matters.
+  const durations = testFiles.scenarios.map((file) => [
+    file.slice(2),
+    testFiles.slowScenarios.includes(file) ? 2000 : 1000,
+  ]);
+  writeFileSync(path, JSON.stringify({ version: 1, files: Object.fromEntries(durations) }));
+  return [`--parallel=${count}`, "--no-isolate", `--timings=${path}`];
 }
 
 function roomInMemory(): boolean {
@@ -42,6 +57,7 @@ export function tests(
   environment?: Record<string, string>,
 ): TestCount {
   const report = join(reports, `${name}.xml`);
+  rmSync(report, { force: true });
   const output = [
     ...(isVerbose ? [] : ["--only-failures"]),
     "--reporter=junit",

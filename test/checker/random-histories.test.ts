@@ -26,14 +26,20 @@ import {
   setSubject,
   type Variety,
 } from "./subjects.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 
 const only = process.env["SEED"];
 const seedCount = Number(process.env["SEEDS"] ?? 400);
 const tinySeedCount = seedCount * sized({ quick: 0.5, long: 1 });
 
 const tiny: HistoryShape = { operations: 7, clients: 3, unknownOneIn: 5, durationMax: 6, pauseMax: 3 };
-const long: HistoryShape = { operations: 400, clients: 8, unknownOneIn: 40, durationMax: 40, pauseMax: 10 };
+const longShape: HistoryShape = {
+  operations: 400,
+  clients: 8,
+  unknownOneIn: 40,
+  durationMax: 40,
+  pauseMax: 10,
+};
 
 interface Tried {
   /** A tiny history, or a long one; a changed one may be the same when it has no answers. */
@@ -125,7 +131,7 @@ test.each(models)("%s: tiny histories are judged as by trying all orders", (_, {
   expect(bad).toBeGreaterThan(tinySeedCount / 4);
 });
 
-test.each(models)(
+long(test.each(models))(
   "%s: long histories are linearizable, and with one answer changed mostly not",
   (name, { history }) => {
     let changed = 0;
@@ -133,7 +139,7 @@ test.each(models)(
     // Only the model of several keys takes long for such a history.
     const seedsPerHistory = name === "strings under several keys" ? sized({ quick: 100, long: 25 }) : 25;
     forSeeds(seedCount / seedsPerHistory, (random) => {
-      const original = history(random, long, { keys: 4, operationsPerKey: 100, values: Infinity });
+      const original = history(random, longShape, { keys: 4, operationsPerKey: 100, values: Infinity });
       expect(original.isLinearizable(), original.text()).toBe(true);
       for (let times = 0; times < 5; times++) {
         const other = original.changed();

@@ -28,16 +28,19 @@ function liveBytes() {
   return heapStats().heapSize;
 }
 
-test("the work of all paths of a command counts together, and a refused command changes nothing", () => {
-  const target = holding(many(20_000, (id) => ({ id, p: 1 })));
-  const before = target.run(["JSON.GET", "d"]);
-  const assignments = (count) => many(count, (id) => ["d", `$[?(@.id==${id})].p`, "2"]).flat();
-  expect(target.run(["JSON.MSET", ...assignments(1000)])).toMatch(tooMuchWork);
-  expect(target.run(["JSON.GET", "d"]) === before).toBe(true);
-  expect(target.run(["JSON.MSET", ...assignments(3)])).toBe("+OK\r\n");
-});
+long(test)(
+  "the work of all paths of a command counts together, and a refused command changes nothing",
+  () => {
+    const target = holding(many(20_000, (id) => ({ id, p: 1 })));
+    const before = target.run(["JSON.GET", "d"]);
+    const assignments = (count) => many(count, (id) => ["d", `$[?(@.id==${id})].p`, "2"]).flat();
+    expect(target.run(["JSON.MSET", ...assignments(1000)])).toMatch(tooMuchWork);
+    expect(target.run(["JSON.GET", "d"]) === before).toBe(true);
+    expect(target.run(["JSON.MSET", ...assignments(3)])).toBe("+OK\r\n");
+  },
+);
 
-test("the matches of all paths of a command count as its temporary memory", () => {
+long(test)("the matches of all paths of a command count as its temporary memory", () => {
   const target = holding(many(300, () => "x".repeat(1000)));
   const { keyspace } = target;
   keyspace.limits = { ...keyspace.limits, memoryBytes: 50 * 2 ** 20 };
@@ -46,7 +49,7 @@ test("the matches of all paths of a command count as its temporary memory", () =
   );
 });
 
-test("from feature level 16 on, a JSON document may take all of maxmemory while it is parsed", () => {
+long(test)("from feature level 16 on, a JSON document may take all of maxmemory while it is parsed", () => {
   // A whole float takes 40 bytes.
   const text = `[${"1.0,".repeat(1_700_000)}1]`;
   const target = new InProcessTarget();
@@ -100,7 +103,7 @@ test("a logged command has no budget below feature level 15", () => {
   expect(newer).toMatch(tooMuchMemory);
 });
 
-test("what is left of a document does not keep the text that it came from", () => {
+long(test)("what is left of a document does not keep the text that it came from", () => {
   const target = new InProcessTarget();
   const count = sized({ quick: 40, long: 300 });
   const before = liveBytes();
@@ -113,7 +116,7 @@ test("what is left of a document does not keep the text that it came from", () =
   expect(target.run(["DBSIZE"])).toBe(`:${count}\r\n`);
 });
 
-test("strings that grow by single bytes take about what they count", () => {
+long(test)("strings that grow by single bytes take about what they count", () => {
   const before = liveBytes();
   const target = holding(many(2000, () => ""));
   for (let round = 0; round < 300; round++) target.run(["JSON.STRAPPEND", "d", "$[*]", '"x"']);

@@ -7,6 +7,7 @@ import { InProcessTarget } from "../differential/targets/in-process-target.ts";
 import { EffectLog } from "../engine/effects/effect-log.ts";
 import { CommandHarness } from "./harness.ts";
 import { randomDocument, randomPath } from "../values/json/random-json.ts";
+import { long } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const bodyOf = (reply) => reply.slice(reply.indexOf("\n") + 1, -2);
@@ -67,7 +68,7 @@ test.each([10, 50_000])("a document of %d elements survives COPY, DUMP and RESTO
   for (const key of ["copy", "restored"]) expect(bodyOf(target.run(["JSON.GET", key]))).toBe(text);
 });
 
-test("small documents keep their changes when they are packed", () => {
+long(test)("small documents keep their changes when they are packed", () => {
   const target = new InProcessTarget();
   const filler = `"${"x".repeat(7000)}"`;
   for (let at = 0; at < 12_000; at++) {

@@ -7,12 +7,13 @@ import { featureLevel } from "../../src/base/version.ts";
 import { librariesOf } from "../../src/commands/scripting/libraries.ts";
 import { compiledBytes, knownScript, programOf } from "../../src/engine/scripts/programs.ts";
 import { CommandHarness } from "./harness.ts";
+import { long } from "../support/long-tests.ts";
 
 const megabytes = 1024 * 1024;
 const isCached = (sha) => knownScript(sha, featureLevel) !== undefined;
 const load = (harness, text) => JSON.parse(harness.runArgs(["SCRIPT", "LOAD", text]));
 
-test("BullMQ's scripts stay compiled beside 3,000 short ones", () => {
+long(test)("BullMQ's scripts stay compiled beside 3,000 short ones", () => {
   const harness = new CommandHarness();
   const folder = join(import.meta.dir, "../../node_modules/bullmq/dist/cjs/scripts");
   const shas = [...new Bun.Glob("*-*.js").scanSync(folder)].map((file) =>

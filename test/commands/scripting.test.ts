@@ -145,32 +145,34 @@ test("functions keep nothing between calls", () => {
   ]);
 });
 
-test("below level 9, a script is stopped for what its commands look through, where it always was", () => {
-  const harness = new CommandHarness();
-  harness.keyspace.level = 8;
-  for (let key = 0; key < 5000; key++) harness.keyspace.db(0).set(`key:${key}`, "v");
-  harness.runArgs(["SADD", "large", ...Array.from({ length: 5000 }, (_, at) => `${at}`)]);
-  harness.runArgs(["SADD", "small", "none"]);
-  harness.runArgs(["RPUSH", "list", ...Array.from({ length: 5000 }, (_, at) => `${at}`)]);
-  harness.runArgs(["SET", "text", "x".repeat(100_000)]);
-  // Under the tighter limits, which are sooner reached.
-  harness.caller = nobody;
-  const callsOf = (command: string): number => {
-    const script = `while redis.call('INCR', 'calls') < 4000 do redis.call(${command}) end`;
-    harness.runArgs(["EVAL", script, "0"]);
-    return Number(harness.run("GETDEL calls").slice(1, -1));
-  };
-  // Running KEYS until the script is stopped takes seconds, so the quick run checks only its exact charge.
-  expect(chargesOf(new Replica(harness.keyspace), [{ caller: "call", args: ["KEYS", "none*"] }])).toEqual([
-    20_016,
-  ]);
-  long(() => expect(callsOf("'KEYS', 'none*'")).toBe(2473))();
-  expect(callsOf("'SDIFFSTORE', 'new', 'large', 'large'")).toBe(1242);
-  expect(callsOf("'LREM', 'list', 0, 'none'")).toBe(2468);
-  expect(callsOf("'BITCOUNT', 'text'")).toBe(1985);
-  expect(callsOf("'SINTER', 'large', 'small'")).toBe(4000);
-  expect(callsOf("'SCARD', 'large'")).toBe(4000);
-});
+long(test)(
+  "below level 9, a script is stopped for what its commands look through, where it always was",
+  () => {
+    const harness = new CommandHarness();
+    harness.keyspace.level = 8;
+    for (let key = 0; key < 5000; key++) harness.keyspace.db(0).set(`key:${key}`, "v");
+    harness.runArgs(["SADD", "large", ...Array.from({ length: 5000 }, (_, at) => `${at}`)]);
+    harness.runArgs(["SADD", "small", "none"]);
+    harness.runArgs(["RPUSH", "list", ...Array.from({ length: 5000 }, (_, at) => `${at}`)]);
+    harness.runArgs(["SET", "text", "x".repeat(100_000)]);
+    // Under the tighter limits, which are sooner reached.
+    harness.caller = nobody;
+    const callsOf = (command: string): number => {
+      const script = `while redis.call('INCR', 'calls') < 4000 do redis.call(${command}) end`;
+      harness.runArgs(["EVAL", script, "0"]);
+      return Number(harness.run("GETDEL calls").slice(1, -1));
+    };
+    expect(chargesOf(new Replica(harness.keyspace), [{ caller: "call", args: ["KEYS", "none*"] }])).toEqual([
+      20_016,
+    ]);
+    expect(callsOf("'KEYS', 'none*'")).toBe(2473);
+    expect(callsOf("'SDIFFSTORE', 'new', 'large', 'large'")).toBe(1242);
+    expect(callsOf("'LREM', 'list', 0, 'none'")).toBe(2468);
+    expect(callsOf("'BITCOUNT', 'text'")).toBe(1985);
+    expect(callsOf("'SINTER', 'large', 'small'")).toBe(4000);
+    expect(callsOf("'SCARD', 'large'")).toBe(4000);
+  },
+);
 
 const table = new CommandTable(allCommands);
 

@@ -13,6 +13,7 @@ import { InProcessTarget } from "../differential/targets/in-process-target.ts";
 import { EffectLog } from "../engine/effects/effect-log.ts";
 import { reloaded } from "../keyspace/reloaded.ts";
 import { CommandHarness } from "./harness.ts";
+import { long } from "../support/long-tests.ts";
 
 const outOfMemory = "(error) OOM command not allowed when used memory > 'maxmemory'.";
 const numbers = (length, from = 0) => Array.from({ length }, (_, at) => `${from + at}`);
@@ -175,7 +176,7 @@ test.each([
   expect(nodes.every((number, at) => at % 2 === 0 || number === nodes[at - 1] + 1)).toBe(true);
 });
 
-test("the largest t-digest is compressed within the budget, also in a bad order", () => {
+long(test)("the largest t-digest is compressed within the budget, also in a bad order", () => {
   const h = new CommandHarness();
   h.run("TDIGEST.CREATE k COMPRESSION 100000");
   valueOf(h, "k").addAll(

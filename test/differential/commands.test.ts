@@ -11,7 +11,7 @@ import { realServers } from "./targets/real-servers.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import type { Target } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 import { addMemoryTier } from "../support/memory-tier.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
@@ -39,7 +39,7 @@ withRedis(
         if (count >= coverageCountMin) expect(uncovered(result)).toEqual([]);
       });
     }
-    test(`answer the same with nearly every value in the tier (SEED=${seed})`, async () => {
+    long(test)(`answer the same with nearly every value in the tier (SEED=${seed})`, async () => {
       const ours = new InProcessTarget();
       addMemoryTier(ours.keyspace);
       const result = await compare(redis().socketPath, "2", ours);

@@ -12,6 +12,7 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { usedMemory } from "../../src/keyspace/memory-limit.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { ReplyRecorder, replyText } from "../commands/reply-recorder.ts";
+import { long } from "../support/long-tests.ts";
 
 const table = new CommandTable(allCommands);
 const megabyte = 2 ** 20;
@@ -152,7 +153,7 @@ describe("with eviction", () => {
     expect(node.keys).toHaveLength(80);
   });
 
-  test.each(["all", "volatile"])(
+  long(test.each(["all", "volatile"]))(
     "replicas evict the same of %s keys, whatever they have read or loaded",
     (scope) => {
       const random = new SeededRandom(7);

@@ -20,7 +20,7 @@ import { LyingMember, startWithoutLiar } from "./lying-member.ts";
 import { PeerImpostor } from "./peer-impostor.ts";
 import { sendSnapshot, snapshotBytes, snapshotIdOf } from "./snapshot-bytes.ts";
 import { SnapshotForgery } from "./snapshot-forgery.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 
 const rounds = 120;
 const settings = { "log-segment-size": "4kb", "log-max-file-size": "4kb" };
@@ -75,7 +75,7 @@ function falseSnapshots(seed: number): Counts {
   return { ...counts, started, compared: states.compared };
 }
 
-testHistories(
+long(testHistories)(
   "no snapshot ends a node, whatever it says, or takes back what the node knew",
   sized({ quick: 3, long: 16 }),
   falseSnapshots,

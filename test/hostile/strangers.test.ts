@@ -12,7 +12,7 @@ import { VirtualWorld } from "../sim/world/virtual-world.ts";
 import { CheckedLoad } from "../sim/workload/checked-load.ts";
 import type { ForgedFrame } from "./forgery.ts";
 import { LyingMember } from "./lying-member.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 import { peerVersion } from "../peer/peer-version.ts";
 
 const attacks = sized({ quick: 50, long: 120 });
@@ -176,7 +176,7 @@ function amongStrangers(seed: number): Counts {
   };
 }
 
-testHistories(
+long(testHistories)(
   "strangers cost time, and nothing that was acknowledged",
   sized({ quick: 2, long: 5 }),
   amongStrangers,

@@ -22,7 +22,7 @@ import {
   meddle,
   receivedBy,
 } from "./snapshot-scene.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 
 // Log and snapshot were switched in two steps, and between them there was a gap that no start survived.
 testHistories(
@@ -129,27 +129,30 @@ function clusterWithSlowLoader(seed: number): { world: VirtualWorld; loader: Vir
   return { world, loader };
 }
 
-test("redisraft #449, #519: entries, votes and commands come in while a node loads its snapshot", () => {
-  const { world, loader } = clusterWithSlowLoader(449);
-  loader.start();
-  for (let round = 0; round < 8; round++) {
-    if (round === 4) {
-      const before = leaderOf(world);
-      world.machine(before).process?.standStill(1000);
-      world.runUntil("another leads", () => !["", before].includes(leaderOf(world)));
+long(test)(
+  "redisraft #449, #519: entries, votes and commands come in while a node loads its snapshot",
+  () => {
+    const { world, loader } = clusterWithSlowLoader(449);
+    loader.start();
+    for (let round = 0; round < 8; round++) {
+      if (round === 4) {
+        const before = leaderOf(world);
+        world.machine(before).process?.standStill(1000);
+        world.runUntil("another leads", () => !["", before].includes(leaderOf(world)));
+      }
+      const answers = sendAll(world, loader.name, "SAVE", "RAFT.DEBUG COMPACT", "GET large:1");
+      world.runUntil("answers", () => answers.length === 3);
+      for (const answer of answers.slice(0, 2)) expect(answer).toStartWith("-LOADING");
+      world.runUntil("a leader", () => leaderOf(world) !== "");
+      fill(world, "meanwhile", 5);
     }
-    const answers = sendAll(world, loader.name, "SAVE", "RAFT.DEBUG COMPACT", "GET large:1");
-    world.runUntil("answers", () => answers.length === 3);
-    for (const answer of answers.slice(0, 2)) expect(answer).toStartWith("-LOADING");
-    world.runUntil("a leader", () => leaderOf(world) !== "");
-    fill(world, "meanwhile", 5);
-  }
-  expect(loader.process?.node.state).toBe("loading");
-  expectAgreement(world);
-});
+    expect(loader.process?.node.state).toBe("loading");
+    expectAgreement(world);
+  },
+);
 
 // The one that is being loaded is of no use any more, and must not take the place of the newer one in the end.
-test("redisraft #449, #519: the leader's snapshot comes in while a node loads its own", () => {
+long(test)("redisraft #449, #519: the leader's snapshot comes in while a node loads its own", () => {
   const { world, loader } = clusterWithSlowLoader(519);
   fill(world, "large", 40, 300);
   for (const { name } of world.running) compact(world, name);
@@ -166,31 +169,34 @@ test("redisraft #449, #519: the leader's snapshot comes in while a node loads it
 });
 
 // Its own is given up then; what it was to cover is covered.
-test("redisraft #449, #519: the leader's snapshot comes in while a node makes its own, for which somebody waits", () => {
-  const world = compactingCluster(451, 3);
-  const [name = ""] = othersThan(world, leaderOf(world));
-  const keys = sized({ quick: 40, long: 100 });
-  fill(world, "large", keys, 70_000);
-  world.settle();
-  compact(world, name);
-  fill(world, "large", 1);
-  world.settle();
-  cutOff(world, name);
-  world.run(1000);
-  fill(world, "large", keys);
-  for (const other of othersThan(world, name)) compact(world, other);
-  world.network.heal();
-  const answers = sendAll(world, name, "RAFT.DEBUG COMPACT");
-  // It lasts only a few milliseconds.
-  const { node } = world.machine(name).process!;
-  while (!node.snapshots.isSaving && answers.length === 0) world.run(1);
-  expect([node.snapshots.isSaving, receivedBy(world.machine(name))]).toEqual([true, 0]);
-  world.runUntil("the leader's snapshot", () => receivedBy(world.machine(name)) === 1);
-  world.runUntil("an answer", () => answers.length > 0);
-  expect(answers).toEqual(["OK"]);
-  expectAgreement(world);
-  expect(world.machine(name).disk.list(snapshotsPath)).toHaveLength(1);
-});
+long(test)(
+  "redisraft #449, #519: the leader's snapshot comes in while a node makes its own, for which somebody waits",
+  () => {
+    const world = compactingCluster(451, 3);
+    const [name = ""] = othersThan(world, leaderOf(world));
+    const keys = sized({ quick: 40, long: 100 });
+    fill(world, "large", keys, 70_000);
+    world.settle();
+    compact(world, name);
+    fill(world, "large", 1);
+    world.settle();
+    cutOff(world, name);
+    world.run(1000);
+    fill(world, "large", keys);
+    for (const other of othersThan(world, name)) compact(world, other);
+    world.network.heal();
+    const answers = sendAll(world, name, "RAFT.DEBUG COMPACT");
+    // It lasts only a few milliseconds.
+    const { node } = world.machine(name).process!;
+    while (!node.snapshots.isSaving && answers.length === 0) world.run(1);
+    expect([node.snapshots.isSaving, receivedBy(world.machine(name))]).toEqual([true, 0]);
+    world.runUntil("the leader's snapshot", () => receivedBy(world.machine(name)) === 1);
+    world.runUntil("an answer", () => answers.length > 0);
+    expect(answers).toEqual(["OK"]);
+    expectAgreement(world);
+    expect(world.machine(name).disk.list(snapshotsPath)).toHaveLength(1);
+  },
+);
 
 /** The machine's snapshot as a later version of the program could have written it. */
 function asOfNewerVersion(machine: VirtualMachine): Uint8Array {

@@ -13,6 +13,7 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { StringBuffer } from "../../src/values/string/string-buffer.ts";
 import type { Value } from "../../src/values/value.ts";
 import { contentOf } from "../support/value-content.ts";
+import { long } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 
@@ -118,7 +119,7 @@ test("a block that is half empty goes, though its records have no room in others
   for (let at = 1; at < 1000; at += 2) expect(db.peek(`key:${at}`)?.value).toBe(value);
 });
 
-test("what is left of many keys moves together", () => {
+long(test)("what is left of many keys moves together", () => {
   const keyspace = new Keyspace(1);
   const db = keyspace.db(0);
   const count = 150_000;

@@ -10,6 +10,7 @@ import { InProcessTarget } from "../differential/targets/in-process-target.ts";
 import { Talk } from "../sim/cases/talk.ts";
 import { VirtualWorld } from "../sim/world/virtual-world.ts";
 import { MemoryDisk } from "../storage/memory-disk.ts";
+import { long } from "../support/long-tests.ts";
 
 const megabyte = 2 ** 20;
 const names = ["a", "b", "c", "d"];
@@ -56,16 +57,19 @@ test("indexes that the machine has no memory for are suspended, and the others a
     );
 });
 
-test("after two deaths in a build, the third process stays below that size, and the fourth tries again", () => {
-  const disk = new MemoryDisk();
-  disk.makeDirectory("/data");
-  const target = vectors();
-  const run = (boot) =>
-    build(target, { indexMarker: new IndexMarkerFile(disk, "/data", boot) }, 28 * megabyte);
-  expect([run("boot"), run("next boot"), run("next boot")]).toEqual(["died", "died", "died"]);
-  expect(run("next boot")).toHaveLength(3);
-  expect([disk.list("/data"), run("next boot")]).toEqual([[], "died"]);
-});
+long(test)(
+  "after two deaths in a build, the third process stays below that size, and the fourth tries again",
+  () => {
+    const disk = new MemoryDisk();
+    disk.makeDirectory("/data");
+    const target = vectors();
+    const run = (boot) =>
+      build(target, { indexMarker: new IndexMarkerFile(disk, "/data", boot) }, 28 * megabyte);
+    expect([run("boot"), run("next boot"), run("next boot")]).toEqual(["died", "died", "died"]);
+    expect(run("next boot")).toHaveLength(3);
+    expect([disk.list("/data"), run("next boot")]).toEqual([[], "died"]);
+  },
+);
 
 test("a node with a complete index answers for those that have suspended it, and it is built again when the limit is raised", () => {
   const world = new VirtualWorld({ seed: 1, machines: 3, settings: { "follower-mode": "standalone" } });
@@ -94,7 +98,7 @@ test("a node with a complete index answers for those that have suspended it, and
 
 const write = (id) => `HSET doc:${id} t "${Array.from({ length: 40 }, (_, at) => `w${id}x${at}`).join(" ")}"`;
 
-test("near the limit, writes that add to an index are refused, until documents are deleted", () => {
+long(test)("near the limit, writes that add to an index are refused, until documents are deleted", () => {
   const world = new VirtualWorld({
     seed: 1,
     machines: 3,

@@ -10,7 +10,7 @@ import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/
 import { Crc64 } from "../../src/values/rdb/crc64.ts";
 import { InProcessTarget } from "../differential/targets/in-process-target.ts";
 import { reloaded } from "../keyspace/reloaded.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? sized({ quick: 40, long: 2000 }));
@@ -124,7 +124,7 @@ function use(target, uses, random, done) {
   }
 }
 
-test.each(Object.keys(kinds))(`%s (SEED=${seed})`, (kind) => {
+long(test.each(Object.keys(kinds)))(`%s (SEED=${seed})`, (kind) => {
   const [making, uses] = kinds[kind].map((text) => text.split(";"));
   const random = new SeededRandom(seed);
   const target = new InProcessTarget();

@@ -5,6 +5,7 @@ import { expect, test } from "bun:test";
 import { featureLevel } from "../../src/base/version.ts";
 import { readRecording, recordingNames } from "./recording.ts";
 import { callsOf, replay, replayAsFollower, table } from "./replay.ts";
+import { long } from "../support/long-tests.ts";
 
 const recordings = new Map(recordingNames().map((name) => [name, readRecording(name)]));
 
@@ -24,7 +25,7 @@ test.each([...recordings.keys()])("a leader replays %s as it was recorded", (nam
   for (const { entries, results } of recordings.get(name)) expectResults(entries, replay(entries), results);
 });
 
-test.each([...recordings.keys()])(
+long(test.each([...recordings.keys()]))(
   "a follower that defragments and restarts replays %s as it was recorded",
   (name) => {
     for (const { entries, results } of recordings.get(name)) {

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { expect, test } from "bun:test";
+import { long } from "../support/long-tests.ts";
 
 const pathOf = (file) => JSON.stringify(join(import.meta.dir, file));
 const megabyte = "('x'):rep(1e6)";
@@ -12,7 +13,7 @@ const scripts = [
   `redis.call('SET', 'k', ${megabyte}) for i = 1, 200 do redis.call('GET', 'k') end`,
 ];
 
-test("scripts that make many calls, or large ones, stay within 100 MB", () => {
+long(test)("scripts that make many calls, or large ones, stay within 100 MB", () => {
   // A process of its own, whose peak no other test has raised.
   const code = `
     import ${pathOf("../../src/server/metrics/young-garbage.ts")};

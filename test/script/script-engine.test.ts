@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, test } from "bun:test";
 import { tightLimits, wideLimits } from "../../src/script/limits.ts";
 import { luaBuild } from "../../src/script/lua-build.ts";
 import { ScriptHarness } from "./script-harness.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 
 const packages = join(import.meta.dir, "../../node_modules");
 /** For endless scripts. The costliest of them takes 7 million steps to reach its loop. */
@@ -75,7 +75,7 @@ describe("a script that goes on making calls", () => {
     expect(harness.strings.get("count")).toBe("10");
   });
 
-  test("may keep a million strings", () => {
+  long(test)("may keep a million strings", () => {
     const harness = harnessWith(wideLimits);
     const script = "local t = {} for i = 1, 1e6 do t[i] = 'job:' .. i end return #t";
     expect(harness.run(script)).toBe("1000000");
@@ -110,7 +110,7 @@ describe("a script that needs too much gets an error", () => {
   }
 });
 
-test("the deepest calls leave half of the process' stack", () => {
+long(test)("the deepest calls leave half of the process' stack", () => {
   // A fresh process, as only that can have less of it. The first runs make the runtime optimize.
   const code = `
     import { ScriptHarness } from ${JSON.stringify(join(import.meta.dir, "script-harness.ts"))};

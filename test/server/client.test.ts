@@ -5,6 +5,7 @@ import { encodeRequest, encodeRequests } from "../../src/resp/request-encoder.ts
 import type { ClientSocket } from "../../src/server/client/peer-connection.ts";
 import { Serving, type ServingOptions } from "./serving.ts";
 import { plain } from "./test-client.ts";
+import { long } from "../support/long-tests.ts";
 
 let serving: Serving | null = null;
 
@@ -393,7 +394,7 @@ describe("limits", () => {
     expect(plain(await waiting.reply())).toBe("OK");
   });
 
-  test("a client that reads a long reply slowly is not idle", async () => {
+  long(test)("a client that reads a long reply slowly is not idle", async () => {
     const { server } = serve({ config: ["timeout", "1"] });
     const socket = new SlowSocket();
     const client = server.adopt(socket);

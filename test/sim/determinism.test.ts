@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { runSeed, type SeedResult } from "./history.ts";
 import { runSeeds } from "./seed-pool.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 
 /** Seed 52 has a short history of two nodes and one client. */
 const seeds = sized({ quick: [1, 52], long: [1, 2] });
@@ -31,7 +31,7 @@ test("reading along changes nothing", () => {
   expect(result.hash).toBe(hashOf(seed));
 });
 
-test("another process runs the same history", async () => {
+long(test)("another process runs the same history", async () => {
   const repeated = seeds.slice(0, sized({ quick: 1, long: seeds.length }));
   const results: SeedResult[] = [];
   await runSeeds({

@@ -14,7 +14,7 @@ import { SnapshotWriter } from "../../src/storage/snapshots/snapshot-file.ts";
 import { snapshotName } from "../../src/storage/snapshots/snapshot-store.ts";
 import { codeOf, commandEntry, smallSegmentBytes, textOf } from "./log-fixture.ts";
 import { MemoryDisk, powerLasts } from "./memory-disk.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 
 const path = "var/data";
 const snapshots = `${path}/node/snapshots`;
@@ -257,7 +257,7 @@ function finish(disk: MemoryDisk, accepted: Set<number>): DataDirectory {
 }
 
 describe("whenever the power goes, or the process, the next start resumes", () => {
-  test.each(["power", "process"] as const)("%s", (what) => {
+  long(test.each(["power", "process"] as const))("%s", (what) => {
     const states = new Set<string>();
     const kept = contentOf(damagedDisk(), `${path}/node`);
     for (let cutAt = 1, finished = false; !finished; cutAt++) {

@@ -11,7 +11,7 @@ import { recordHeaderBytes } from "../../src/storage/log/record.ts";
 import { segmentHeaderBytes } from "../../src/storage/log/segment.ts";
 import { commandEntry, logDirectory, logOptions, newLog, plainEntry, textOf } from "./log-fixture.ts";
 import { MemoryDisk } from "./memory-disk.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 20240811);
 const rounds = Number(process.env["ROUNDS"] ?? sized({ quick: 150, long: 400 }));
@@ -166,7 +166,7 @@ describe("a complete last record is refused", () => {
     ],
     ["of a header only", () => null],
   ] as const) {
-    test(`${name} when one bit of it has changed (SEED=${seed})`, () => {
+    long(test)(`${name} when one bit of it has changed (SEED=${seed})`, () => {
       const random = new SeededRandom(seed);
       const tally = new Map<string, { damaged: number; all: number }>();
       const total = { damaged: 0, all: 0 };

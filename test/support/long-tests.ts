@@ -1,14 +1,24 @@
-// The switch between `npm test`, which must end within 6 minutes on two cores, and `npm run test:long`, which sets LONG_TESTS.
-// Every feature keeps a test in the quick run; the long run adds variants of them, and more seeds and rounds. CI sets LONG_TESTS=small:
-// the long tests, with the sizes of the quick run.
+// Which tests a run has, by the variable LONG_TESTS.
+//
+//   not set   `npm test`            the plain tests, with quick sizes
+//   small     CI, after `npm test`  also the `long` tests, with quick sizes
+//   1         `npm run test:long`   also the `longest` tests, and all with long sizes
 
 const mode = process.env["LONG_TESTS"];
 
-/** `define` in the long run, and otherwise a function that defines no test: `long(scenario)("title", …)`. */
-export function long<Args extends unknown[]>(define: (...args: Args) => unknown): (...args: Args) => void {
-  return (...args) => {
-    if (mode !== undefined) define(...args);
-  };
+/** Ends the title of a long test, so that a run can select these tests alone. */
+export const longMark = "#long";
+
+type Define<Rest extends unknown[]> = (title: string, ...rest: Rest) => unknown;
+
+/** For a test that is too slow for `npm test`: `long(scenario)("title", …)`. */
+export function long<Rest extends unknown[]>(define: Define<Rest>): Define<Rest> {
+  return (title, ...rest) => mode === undefined || define(`${title} ${longMark}`, ...rest);
+}
+
+/** For a test that is too slow for CI: a larger size or a further variant of what another test shows, or a check of another platform. */
+export function longest<Rest extends unknown[]>(define: Define<Rest>): Define<Rest> {
+  return mode === "small" ? () => undefined : long(define);
 }
 
 /** A number of seeds or rounds, or a list of variants, for the run that this is. */

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import alerts from "../../docs/deploy/vlot-alerts.yml" with { type: "text" };
 import { promtool, promtoolPath } from "../support/promtool.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 
 const { rules } = Bun.YAML.parse(alerts).groups[0];
 const instances = ["a1", "a2", "a3", "b1", "b2", "b3"];
@@ -227,7 +227,7 @@ test("there is a case for every rule", () => {
   expect(rules.map(({ alert }) => alert).filter((name) => !fired.has(name))).toEqual([]);
 });
 
-test.skipIf(promtoolPath === null)("in each case exactly the expected alerts fire", () => {
+long(test.skipIf(promtoolPath === null))("in each case exactly the expected alerts fire", () => {
   const interval = sized({ quick: "3m", long: "1m" });
   const scenario = { rule_files: ["alerts.yml"], evaluation_interval: interval, tests: cases.map(testOf) };
   const files = { "alerts.yml": alerts, "scenario.yml": JSON.stringify(scenario) };

@@ -3,6 +3,7 @@ import { Posts } from "../../src/web/posts.ts";
 import { systemClock } from "../../src/platform/system-clock.ts";
 import { WebPort } from "../../src/web/web-port.ts";
 import { silentLogger } from "../support/silent-logger.ts";
+import { long } from "../support/long-tests.ts";
 
 let isLoopbackOnly = false;
 const port = new WebPort({
@@ -84,7 +85,7 @@ test("while only this machine may look, a page in a browser cannot lead here und
   expect(await askedAs("node1.example")).toStartWith("HTTP/1.1 200");
 });
 
-test("who asks for nothing more is not kept, nor who does not come to an end", async () => {
+long(test)("who asks for nothing more is not kept, nor who does not come to an end", async () => {
   const head =
     "POST /changes HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n";
   const whole = await answerTo(`${head}{}`);

@@ -3,6 +3,7 @@
 import { afterEach, expect, test } from "bun:test";
 import { DownloadError, downloadSnapshot } from "../../../src/cli/backup/snapshot-download.ts";
 import { type Answering, FakeNode } from "../fake-node.ts";
+import { long } from "../../support/long-tests.ts";
 
 const nodes: FakeNode[] = [];
 afterEach(() => {
@@ -69,7 +70,7 @@ test("follows to the leader, and goes on from the byte at which the connection b
   expect(leader.asked.at(-1)).toBe("RAFT.SNAPSHOT CLOSE a");
 });
 
-test("begins anew at another node when the one that lends is gone", async () => {
+long(test)("begins anew at another node when the one that lends is gone", async () => {
   const other = fakeNode(lending("b", data, () => undefined));
   const info = `raft_state:up\r\nraft_node1:id=2,addr=127.0.0.1,port=${other.address.port}\r\n`;
   const first: FakeNode = fakeNode(

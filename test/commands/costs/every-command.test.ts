@@ -10,6 +10,7 @@ import { ExtremeCalls, groups } from "../reachable/extreme-calls.ts";
 import { cases } from "./cases.ts";
 import { scale } from "./fixtures.ts";
 import { chargesOf, endlessLoop, parseCase, prepare, reloaded, Replica, table } from "./loops.ts";
+import { long } from "../../support/long-tests.ts";
 
 /** The full name of the command that a case stands for. */
 function commandOf(text) {
@@ -45,24 +46,27 @@ function comparedCases() {
   ]);
 }
 
-test("a replica that was loaded from a snapshot, has served reads and is writing a snapshot charges the same", () => {
-  for (const text of comparedCases()) {
-    const { replica, commands } = prepare(text);
-    const other = reloaded(replica);
-    for (const { args } of commands) {
-      const { command, isWrite } = table.lookup(args);
-      if (command?.scope === "data" && !isWrite)
-        other.execution.read({ command, args, dbIndex: 0, caller: other.caller }, noReply, {
-          nowMs: startMs,
-        });
+long(test)(
+  "a replica that was loaded from a snapshot, has served reads and is writing a snapshot charges the same",
+  () => {
+    for (const text of comparedCases()) {
+      const { replica, commands } = prepare(text);
+      const other = reloaded(replica);
+      for (const { args } of commands) {
+        const { command, isWrite } = table.lookup(args);
+        if (command?.scope === "data" && !isWrite)
+          other.execution.read({ command, args, dbIndex: 0, caller: other.caller }, noReply, {
+            nowMs: startMs,
+          });
+      }
+      other.keyspace.defragment();
+      for (const database of other.keyspace.databases) database.fork();
+      const [expected, charged] = [replica, other].map((each) => chargesOf(each, [...commands, ...commands]));
+      expect({ text, charges: charged }).toEqual({ text, charges: expected });
+      expect(expected.every((steps) => steps > 0 && steps < Infinity)).toBe(true);
     }
-    other.keyspace.defragment();
-    for (const database of other.keyspace.databases) database.fork();
-    const [expected, charged] = [replica, other].map((each) => chargesOf(each, [...commands, ...commands]));
-    expect({ text, charges: charged }).toEqual({ text, charges: expected });
-    expect(expected.every((steps) => steps > 0 && steps < Infinity)).toBe(true);
-  }
-});
+  },
+);
 
 const seed = Number(process.env["SEED"] ?? 1);
 

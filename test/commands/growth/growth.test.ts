@@ -52,12 +52,15 @@ describe(`after random writes and deletions (SEED=${seed})`, () => {
   const fixedBytesMax = 3 * 1024 * 1024;
   let report;
 
-  test.each([...valueTypeNames])("the process retains little more than used_memory of type %s", (type) => {
-    report ??= reportOf(["churn.ts", seed, sized({ quick: "40", long: "200" })]);
-    const { filled, thinned, flushed } = report[type];
-    expect(thinned.usedBytes).toBeLessThan(filled.usedBytes / 2);
-    expect(flushed.usedBytes).toBeLessThan(1000);
-    for (const { retainedBytes, usedBytes } of [filled, thinned, flushed])
-      expect(retainedBytes).toBeLessThan(factorMax * usedBytes + fixedBytesMax);
-  });
+  long(test.each([...valueTypeNames]))(
+    "the process retains little more than used_memory of type %s",
+    (type) => {
+      report ??= reportOf(["churn.ts", seed, sized({ quick: "40", long: "200" })]);
+      const { filled, thinned, flushed } = report[type];
+      expect(thinned.usedBytes).toBeLessThan(filled.usedBytes / 2);
+      expect(flushed.usedBytes).toBeLessThan(1000);
+      for (const { retainedBytes, usedBytes } of [filled, thinned, flushed])
+        expect(retainedBytes).toBeLessThan(factorMax * usedBytes + fixedBytesMax);
+    },
+  );
 });

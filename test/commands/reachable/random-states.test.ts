@@ -28,7 +28,7 @@ import { recount, recountKey } from "../../keyspace/recount.ts";
 import { reloaded } from "../../keyspace/reloaded.ts";
 import { startMs } from "../harness.ts";
 import { ExtremeCalls, groups } from "./extreme-calls.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 
 const firstSeed = Number(process.env["SEED"] ?? 2);
 const seeds = Array.from({ length: Number(process.env["SEEDS"] ?? 1) }, (_, at) => firstSeed + at);
@@ -203,7 +203,7 @@ function isScrambled(value) {
   );
 }
 
-test.each(groups)(
+long(test.each(groups))(
   `every state of group %s is loaded, moved, exported and restored (SEED=${firstSeed})`,
   (group) => {
     for (const seed of seeds) runHistory(group, seed, () => featureLevel);

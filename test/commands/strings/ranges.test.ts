@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, test } from "bun:test";
 import { stringBytesMax } from "../../../src/values/value.ts";
 import { CommandHarness } from "../harness.ts";
 import type { RecordedReply } from "../reply-recorder.ts";
+import { long } from "../../support/long-tests.ts";
 
 const tooLong = "(error) ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 const notAnInteger = "(error) ERR value is not an integer or out of range";
@@ -105,7 +106,7 @@ describe("APPEND", () => {
     expect(h.run("OBJECT ENCODING b")).toBe('"raw"');
   });
 
-  test("byte by byte takes little more memory than the bytes", () => {
+  long(test)("byte by byte takes little more memory than the bytes", () => {
     const pieces = 100_000;
     h.run("SET k x");
     Bun.gc(true);

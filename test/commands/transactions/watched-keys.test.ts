@@ -4,6 +4,7 @@ import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { reloaded } from "../../keyspace/reloaded.ts";
 import { markOf, mayHaveChanged } from "../../../src/keyspace/key-marks.ts";
 import { CommandHarness } from "../harness.ts";
+import { long } from "../../support/long-tests.ts";
 
 /** Watches `key`; the result tells whether a transaction would still run. */
 function watch(harness, key) {
@@ -62,31 +63,34 @@ test.each([
   expect(runs()).toBe(true);
 });
 
-test("under heavy churn, changes are never missed, others rarely count, and a snapshot gives the same answers", () => {
-  const harness = new CommandHarness();
-  const { keyspace } = harness;
-  harness.run("SET first v");
-  const database = keyspace.db(0);
-  const churn = (prefix, count) => {
-    for (let at = 0; at < count; at++) {
-      database.put(prefix + at, "v");
-      database.remove(prefix + at);
-    }
-  };
-  for (let at = 0; at < 200_000; at++) database.put(`old${at}`, "v");
-  const mark = markOf(keyspace, 0, "missing");
-  const changedCount = (state, prefix) =>
-    Array.from({ length: 2000 }).filter((_, at) => mayHaveChanged(state, 0, prefix + at, mark)).length;
-  for (let at = 0; at < 200_000; at++) database.remove(`old${at}`);
-  expect(changedCount(keyspace, "never")).toBe(0);
-  churn("early", 50_000);
-  expect(changedCount(keyspace, "never")).toBeLessThan(30);
-  churn("late", 200_000);
-  expect(changedCount(keyspace, "early")).toBe(2000);
-  const copy = reloaded(keyspace);
-  expect(stateDigest(copy)).toBe(stateDigest(keyspace));
-  expect(changedCount(copy, "never")).toBe(changedCount(keyspace, "never"));
-});
+long(test)(
+  "under heavy churn, changes are never missed, others rarely count, and a snapshot gives the same answers",
+  () => {
+    const harness = new CommandHarness();
+    const { keyspace } = harness;
+    harness.run("SET first v");
+    const database = keyspace.db(0);
+    const churn = (prefix, count) => {
+      for (let at = 0; at < count; at++) {
+        database.put(prefix + at, "v");
+        database.remove(prefix + at);
+      }
+    };
+    for (let at = 0; at < 200_000; at++) database.put(`old${at}`, "v");
+    const mark = markOf(keyspace, 0, "missing");
+    const changedCount = (state, prefix) =>
+      Array.from({ length: 2000 }).filter((_, at) => mayHaveChanged(state, 0, prefix + at, mark)).length;
+    for (let at = 0; at < 200_000; at++) database.remove(`old${at}`);
+    expect(changedCount(keyspace, "never")).toBe(0);
+    churn("early", 50_000);
+    expect(changedCount(keyspace, "never")).toBeLessThan(30);
+    churn("late", 200_000);
+    expect(changedCount(keyspace, "early")).toBe(2000);
+    const copy = reloaded(keyspace);
+    expect(stateDigest(copy)).toBe(stateDigest(keyspace));
+    expect(changedCount(copy, "never")).toBe(changedCount(keyspace, "never"));
+  },
+);
 
 test("a change of the pinned databases fails the transaction", () => {
   const harness = new CommandHarness();

@@ -6,7 +6,7 @@ import { comparableCommands } from "../../differential/targets/oracle.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { vlotExecutable } from "../../support/executable.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { launcherOf, otherPlatforms } from "../../support/platforms.ts";
 import { scenario } from "../../support/scenario.ts";
 import { makeLeader } from "../../support/upgrade-steps.ts";
@@ -65,7 +65,7 @@ async function expectEqualDigests(cluster) {
 
 for (const platform of otherPlatforms.filter(({ isAvailable }) => isAvailable)) {
   const title = `${platform.target} runs the tour, and agrees with this machine's build (SEED=${seed})`;
-  long(scenario)(title, async (place) => {
+  longest(scenario)(title, async (place) => {
     const cluster = await Cluster.start(place, 3, {
       executable: launcherOf(platform, place.folder),
       flags,

@@ -9,7 +9,7 @@ import { executableOf, vlotExecutable } from "../../support/executable.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { hasCommit, releasedCommits } from "../../support/history.ts";
 import { Lan, lanScenario } from "../../support/lan.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest, long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { bootSystemd, systemdScenario } from "../../support/systemd-machine.ts";
 import { newToken } from "../../support/tokens.ts";
@@ -165,7 +165,7 @@ long(lanScenario)(
   },
 );
 
-long(systemdScenario)(
+longest(systemdScenario)(
   "under systemd, vlot restart runs a replaced executable, and a node can run no other",
   async (place) => {
     expect(await built()).toBe(0);
@@ -208,7 +208,7 @@ long(systemdScenario)(
 );
 
 if (hasCommit(releasedCommits.level17))
-  long(systemdScenario)(
+  longest(systemdScenario)(
     "under systemd, an installation of 0.17 is upgraded, and gets a token and a gateway",
     async (place) => {
       expect(await built()).toBe(0);

@@ -8,7 +8,7 @@ import { Cluster } from "../../support/cluster.ts";
 import { executableOf, vlotExecutable } from "../../support/executable.ts";
 import { foundedNode } from "../../support/founded-node.ts";
 import { releasedCommits } from "../../support/history.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest, long } from "../../support/long-tests.ts";
 import { checkMixed, inBatches, tierFigure, writeMixed } from "../../support/mixed-values.ts";
 import {
   pagedCalls,
@@ -132,7 +132,7 @@ long(scenario)(
   },
 );
 
-long(scenario)(
+longest(scenario)(
   "three nodes go through a rolling restart, a catch-up, a new member and a backup",
   async (place) => {
     const flags = ["--tier-memory", "1mb", "--log-max-file-size", "2mb", "--follower-mode", "standalone"];

@@ -2,7 +2,7 @@
 
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest, long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
@@ -18,7 +18,7 @@ const expectSuspended = async (node) => {
   expect(peakBytes).toBeLessThan(400 * megabyte);
 };
 
-long(scenario)(
+longest(scenario)(
   "a document beyond the limit suspends its index on all nodes, and is found with more memory",
   async (place) => {
     const cluster = await Cluster.form(place, 3, {

@@ -7,7 +7,7 @@ import { Backlog } from "../../support/backlogs.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { vlotExecutable } from "../../support/executable.ts";
 import { foundedNode } from "../../support/founded-node.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest, long } from "../../support/long-tests.ts";
 import { checkMixed, inBatches, tierFigure, writeMixed } from "../../support/mixed-values.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -95,7 +95,7 @@ long(scenario)(
 /** In an RDB file, a string with a name of 6 bytes and a value of 5,000. */
 const keyAt = (at) => `\x00\x06${100_000 + at}\x53\x88${"v".repeat(5000)}`;
 
-long(scenario)("an import of 600 MB with a small budget takes less than 400 MB", async (place) => {
+longest(scenario)("an import of 600 MB with a small budget takes less than 400 MB", async (place) => {
   const file = `${place.folder}/large.rdb`;
   appendFileSync(file, "REDIS0011\xfe\x00", "latin1");
   for (const keys of inBatches(120_000)) appendFileSync(file, keys.map(keyAt).join(""), "latin1");
@@ -112,7 +112,7 @@ long(scenario)("an import of 600 MB with a small budget takes less than 400 MB",
   expect(peakBytes).toBeWithin(50e6, 400e6);
 });
 
-long(scenario)(
+longest(scenario)(
   "backlogs are drained in order through a snapshot, a restart, a failover and a migration",
   async (place) => {
     const backlogs = ["list", "stream", "hash"].map((type) => new Backlog(type, 1024));

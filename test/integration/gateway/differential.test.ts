@@ -11,7 +11,7 @@ import { SocketTarget } from "../../differential/targets/socket-target.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { startGateway } from "../../support/gateway-process.ts";
-import { long, sized } from "../../support/long-tests.ts";
+import { longest, long, sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { inScripts, inTransactions, queued, scriptable, single } from "../cross-shard/comparable-calls.ts";
@@ -66,8 +66,8 @@ withRedis(
     const asUser = (commands, wrap) =>
       comparing(redis, threeShards, { commands: withoutSort(commands), login: restricted, wrap });
     long(scenario)(title("for a restricted user of three shards"), asUser(single));
-    long(scenario)(title("for that user's transactions"), asUser(queued, inTransactions));
-    long(scenario)(title("for that user's scripts"), asUser(scriptable, inScripts));
+    longest(scenario)(title("for that user's transactions"), asUser(queued, inTransactions));
+    longest(scenario)(title("for that user's scripts"), asUser(scriptable, inScripts));
   },
   { release: "redis-7.2" },
 );

@@ -2,7 +2,7 @@
 
 import { Cluster } from "../../support/cluster.ts";
 import { startGateway } from "../../support/gateway-process.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest, long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { faults, inTurn } from "./faults.ts";
@@ -37,8 +37,13 @@ function surviving(setUp, fault, count) {
 scenario("clients keep working when the leader is killed", surviving(oneShard, faults.killed, 1));
 
 for (const [how, fault] of Object.entries(faults)) {
-  long(scenario)(`clients keep working while each server of one shard is ${how}`, surviving(oneShard, fault));
-  long(scenario)(
+  // CI has each fault once.
+  const [onOne, onTwo] = how === "killed" ? [longest, long] : [long, longest];
+  onOne(scenario)(
+    `clients keep working while each server of one shard is ${how}`,
+    surviving(oneShard, fault),
+  );
+  onTwo(scenario)(
     `clients keep working while each server of two shards is ${how}`,
     surviving(twoShards, fault),
   );

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { valueTypeNames } from "../../../src/values/table.ts";
 import { reportOf } from "../../commands/growth/reports.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { largeValues } from "./large-values.ts";
 import type { Figures } from "./measure.ts";
 
@@ -32,7 +32,7 @@ test("every type has a large value", () => {
   );
 });
 
-test.each(sized({ quick: ["list"], long: Object.keys(largeValues) }))(
+long(test.each(sized({ quick: ["list"], long: Object.keys(largeValues) })))(
   "the steps and the memory of every job are bounded on a large %s",
   (name) => {
     const args = ["--preload", "./counting.ts", `${import.meta.dir}/measure.ts`, name];

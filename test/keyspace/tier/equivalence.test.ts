@@ -14,6 +14,7 @@ import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
 import { startMs } from "../../commands/harness.ts";
 import { ExtremeCalls, groups } from "../../commands/reachable/extreme-calls.ts";
 import { addMemoryTier } from "../../support/memory-tier.ts";
+import { long } from "../../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 200);
@@ -33,7 +34,7 @@ function newReplica() {
 
 const textOf = (chunks) => Array.from(chunks, (chunk) => byteStringOf(chunk)).join("|");
 
-test.each(groups)(`commands of group %s give the same with a tier (SEED=${seed})`, (group) => {
+long(test.each(groups))(`commands of group %s give the same with a tier (SEED=${seed})`, (group) => {
   const random = new SeededRandom(seed);
   const [plain, tiered] = [newReplica(), newReplica()];
   const { directory, disk, files, tier } = addMemoryTier(tiered.keyspace);

@@ -7,6 +7,7 @@ import { Staging } from "../../../src/keyspace/staging.ts";
 import { pageGrowth } from "../../../src/values/pages/page.ts";
 import { CommandHarness } from "../../commands/harness.ts";
 import { addMemoryTier } from "../../support/memory-tier.ts";
+import { long } from "../../support/long-tests.ts";
 
 const budgetBytes = 200_000;
 const pageBytes = 8192;
@@ -67,18 +68,21 @@ function flush({ files, tier }) {
 }
 
 describe.each(Object.entries(types))("a large %s", (_, [add, change, walk]) => {
-  test("stays within the budget while it grows, is walked through, and is written to a snapshot", () => {
-    const { keyspace, run, tier } = filled(add);
-    let peakBytes = 0;
-    const load = tier.pages.load.bind(tier.pages);
-    tier.pages.load = (page) => ((peakBytes = Math.max(peakBytes, tier.pages.hotBytes)), load(page));
-    run(...walk.split(" "));
-    expect(Array.from(keyspaceChunks(keyspace)).length).toBeGreaterThan(5);
-    expect(peakBytes).toBeWithin(1, 1.2 * budgetBytes);
-    expect(tier.cold.bytes).toBeGreaterThan(1.7e6);
-  });
+  long(test)(
+    "stays within the budget while it grows, is walked through, and is written to a snapshot",
+    () => {
+      const { keyspace, run, tier } = filled(add);
+      let peakBytes = 0;
+      const load = tier.pages.load.bind(tier.pages);
+      tier.pages.load = (page) => ((peakBytes = Math.max(peakBytes, tier.pages.hotBytes)), load(page));
+      run(...walk.split(" "));
+      expect(Array.from(keyspaceChunks(keyspace)).length).toBeGreaterThan(5);
+      expect(peakBytes).toBeWithin(1, 1.2 * budgetBytes);
+      expect(tier.cold.bytes).toBeGreaterThan(1.7e6);
+    },
+  );
 
-  test("stores its tables and at most three pages for a small change", () => {
+  long(test)("stores its tables and at most three pages for a small change", () => {
     const parts = filled(add);
     flush(parts);
     expect(parts.tier.cold.count).toBe(1);

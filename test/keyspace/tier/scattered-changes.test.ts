@@ -4,6 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { CommandHarness } from "../../commands/harness.ts";
 import { addMemoryTier } from "../../support/memory-tier.ts";
+import { long } from "../../support/long-tests.ts";
 
 const budgetBytes = 100_000;
 const itemsOf = (prefix: string, count = 2000): string[] =>
@@ -71,18 +72,21 @@ describe.each([
   });
 });
 
-test("a Bloom filter gets the same bits when it grows, fills up or is refused within one command", () => {
-  const pair = new Pair();
-  pair.run("BF.RESERVE grows 1e-40 4000");
-  pair.run("BF.RESERVE fills 1e-40 4000 NONSCALING");
-  pair.run("BF.RESERVE refuses 1e-40 4000 EXPANSION 32768");
-  for (const key of ["grows", "fills", "refuses"]) pair.run(`BF.MADD ${key}`, distinct("a", 3900));
-  expect(pair.run("BF.MADD grows", distinct("b", 200)).reply).not.toContain("error");
-  expect(pair.run("BF.MADD fills", distinct("b", 200)).reply).toContain("full");
-  expect(pair.run("BF.MADD refuses", distinct("b", 200)).reply).toStartWith("(error)");
-  expect(pair.run("BF.MEXISTS refuses", distinct("b", 20)).reply).not.toContain("(integer) 1");
-  pair.expectEqualStates();
-});
+long(test)(
+  "a Bloom filter gets the same bits when it grows, fills up or is refused within one command",
+  () => {
+    const pair = new Pair();
+    pair.run("BF.RESERVE grows 1e-40 4000");
+    pair.run("BF.RESERVE fills 1e-40 4000 NONSCALING");
+    pair.run("BF.RESERVE refuses 1e-40 4000 EXPANSION 32768");
+    for (const key of ["grows", "fills", "refuses"]) pair.run(`BF.MADD ${key}`, distinct("a", 3900));
+    expect(pair.run("BF.MADD grows", distinct("b", 200)).reply).not.toContain("error");
+    expect(pair.run("BF.MADD fills", distinct("b", 200)).reply).toContain("full");
+    expect(pair.run("BF.MADD refuses", distinct("b", 200)).reply).toStartWith("(error)");
+    expect(pair.run("BF.MEXISTS refuses", distinct("b", 20)).reply).not.toContain("(integer) 1");
+    pair.expectEqualStates();
+  },
+);
 
 test.each([
   ["HSET k", (member: string) => [member, "v"]],

@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { textOf } from "../../sim/world/virtual-client.ts";
 import { usualNetwork } from "../../sim/world/virtual-network.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
+import { long } from "../../support/long-tests.ts";
 
 const momentCount = 30;
 const momentMs = 0.05;
@@ -30,14 +31,17 @@ test("a write is answered when log-fsync is turned off between its append and it
   }
 });
 
-test("a crowd of keys with one deadline is gone in a moment, though an entry frees a bounded number of them", () => {
-  const world = new VirtualWorld({ seed: 2, machines: 3 });
-  world.formCluster();
-  const client = world.connect("n1");
-  for (let key = 0; key < 10_000; key++) client.send(["SET", `k${key}`, "", "PX", "300"], () => undefined);
-  world.run(200);
-  const databases = (name: string): unknown => world.machine(name).process?.node.keyspaceStatus().databases;
-  expect(databases("n1")).toMatchObject([{ keys: 10_000 }]);
-  world.run(300);
-  expect(["n1", "n2", "n3"].map(databases)).toEqual([[], [], []]);
-});
+long(test)(
+  "a crowd of keys with one deadline is gone in a moment, though an entry frees a bounded number of them",
+  () => {
+    const world = new VirtualWorld({ seed: 2, machines: 3 });
+    world.formCluster();
+    const client = world.connect("n1");
+    for (let key = 0; key < 10_000; key++) client.send(["SET", `k${key}`, "", "PX", "300"], () => undefined);
+    world.run(200);
+    const databases = (name: string): unknown => world.machine(name).process?.node.keyspaceStatus().databases;
+    expect(databases("n1")).toMatchObject([{ keys: 10_000 }]);
+    world.run(300);
+    expect(["n1", "n2", "n3"].map(databases)).toEqual([[], [], []]);
+  },
+);

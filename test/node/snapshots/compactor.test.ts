@@ -6,7 +6,7 @@ import { logPath, recordsOn, snapshotsPath } from "../../sim/faults/log-places.t
 import { textOf } from "../../sim/world/virtual-client.ts";
 import type { VirtualMachine } from "../../sim/world/virtual-machine.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 
 /** Where the checksum lies in a record. */
 const crcOffset = 8;
@@ -44,7 +44,7 @@ function digests(world: VirtualWorld): unknown[] {
 }
 
 describe("the log is compacted", () => {
-  test("when it has grown, again and again, and its files stay small", () => {
+  long(test)("when it has grown, again and again, and its files stay small", () => {
     const world = formed(1, 3);
     for (let round = 0; round < sized({ quick: 5, long: 8 }); round++) {
       write(world, 100, 5);
@@ -144,7 +144,7 @@ describe("while the keys that it holds change, a snapshot", () => {
     expect(textOf(saved.world.call("n1", ["SCARD", "few"]))).toBe("2");
   });
 
-  test("has large collections as they were", () => {
+  long(test)("has large collections as they were", () => {
     const saved = savedWhile(["SADD", "many", "one more"], ["SET", "text", "new"]);
     restarted(saved);
     expect(textOf(saved.world.call("n1", ["SCARD", "many"]))).toBe("160001");

@@ -8,7 +8,7 @@ import { listed } from "../../../src/search/query/matcher.ts";
 import { elementTypeNames, elementTypes } from "../../../src/search/vectors/element-types.ts";
 import { VectorIndex } from "../../../src/search/vectors/vector-index.ts";
 import { VectorStore } from "../../../src/search/vectors/vector-store.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { clusteredVectors } from "./clustered-vectors.ts";
 
 const dot = (one, other) => one.reduce((sum, element, at) => sum + element * other[at], 0);
@@ -74,48 +74,51 @@ test("an exact search returns all documents that tie for the last place", () => 
   ).toEqual([2, 3, 4, 5]);
 });
 
-test("HNSW keeps its recall while it is behind, with a filter, and after all vectors were replaced again and again", () => {
-  const count = sized({ quick: 1200, long: 20_000 });
-  const space = { type: "FLOAT32", metric: "COSINE", dimensions: 32 };
-  const index = new VectorIndex(
-    space,
-    { m: 8, efConstruction: 60 },
-    undefined,
-    new VectorStore(space, true, sized({ quick: 2 ** 18, long: 2 ** 20 })),
-  );
-  const next = clusteredVectors(space.dimensions, 10);
-  const random = new SeededRandom(1);
-  const recall = (among = null) => {
-    let hits = 0;
-    for (const query of Array.from({ length: 50 }, next)) {
-      const [found, exact] = [false, true].map((isExact) =>
-        firstOf(index, query, { count: 10, ef: among ? 25 : 50, among, isExact, budget }),
-      );
-      hits += found.filter((document) => exact.includes(document)).length;
+long(test)(
+  "HNSW keeps its recall while it is behind, with a filter, and after all vectors were replaced again and again",
+  () => {
+    const count = sized({ quick: 1200, long: 20_000 });
+    const space = { type: "FLOAT32", metric: "COSINE", dimensions: 32 };
+    const index = new VectorIndex(
+      space,
+      { m: 8, efConstruction: 60 },
+      undefined,
+      new VectorStore(space, true, sized({ quick: 2 ** 18, long: 2 ** 20 })),
+    );
+    const next = clusteredVectors(space.dimensions, 10);
+    const random = new SeededRandom(1);
+    const recall = (among = null) => {
+      let hits = 0;
+      for (const query of Array.from({ length: 50 }, next)) {
+        const [found, exact] = [false, true].map((isExact) =>
+          firstOf(index, query, { count: 10, ef: among ? 25 : 50, among, isExact, budget }),
+        );
+        hits += found.filter((document) => exact.includes(document)).length;
+      }
+      return hits / 500;
+    };
+    for (let document = 0; document < count; document++) index.add(document, next());
+    expect(recall()).toBe(1);
+    while (index.backlog > count / 2) index.maintain();
+    expect(recall()).toBeGreaterThan(0.95);
+    while (index.maintain());
+    const { memoryBytes } = index;
+    for (let change = 0; change < 2 * count; change++) {
+      const document = random.below(count);
+      completed(index.remove(document, new Budget()));
+      index.add(document, next());
+      if (change % 100 === 0) while (index.maintain());
     }
-    return hits / 500;
-  };
-  for (let document = 0; document < count; document++) index.add(document, next());
-  expect(recall()).toBe(1);
-  while (index.backlog > count / 2) index.maintain();
-  expect(recall()).toBeGreaterThan(0.95);
-  while (index.maintain());
-  const { memoryBytes } = index;
-  for (let change = 0; change < 2 * count; change++) {
-    const document = random.below(count);
-    completed(index.remove(document, new Budget()));
-    index.add(document, next());
-    if (change % 100 === 0) while (index.maintain());
-  }
-  expect(recall()).toBeGreaterThan(0.95);
-  expect(recall(evenBelow(count))).toBeGreaterThan(0.95);
-  expect(index.memoryBytes).toBeLessThan(1.5 * memoryBytes);
-  for (let document = 3; document < count; document++) completed(index.remove(document, new Budget()));
-  while (index.maintain());
-  expect(
-    documentsOf(nearestIn(index, next(), { count: 10, ef: 10, among: null, budget })).toSorted(),
-  ).toEqual([0, 1, 2]);
-});
+    expect(recall()).toBeGreaterThan(0.95);
+    expect(recall(evenBelow(count))).toBeGreaterThan(0.95);
+    expect(index.memoryBytes).toBeLessThan(1.5 * memoryBytes);
+    for (let document = 3; document < count; document++) completed(index.remove(document, new Budget()));
+    while (index.maintain());
+    expect(
+      documentsOf(nearestIn(index, next(), { count: 10, ef: 10, among: null, budget })).toSorted(),
+    ).toEqual([0, 1, 2]);
+  },
+);
 
 test.each(["FLOAT32", "FLOAT64"])(
   "distances of %s stay the same when a small store becomes a large one",

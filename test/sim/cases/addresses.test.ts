@@ -2,7 +2,7 @@
 // `bootstrap-expect`. Machine nN has 10.1.0.N on its first card, and 10.2.0.N on its second.
 
 import { describe, expect, test } from "bun:test";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { ChosenFaults } from "../faults/chosen-faults.ts";
 import { testHistories } from "../histories.ts";
 import { doctor, isReady, isStatusHealthy, waitProblem } from "../machines/operator-view.ts";
@@ -96,7 +96,7 @@ for (const firstCards of ["isolated", "alike"])
       },
     };
     for (const [kind, joinOf] of Object.entries(entries))
-      test(`nodes that join ${kind} announce their second cards`, async () => {
+      long(test)(`nodes that join ${kind} announce their second cards`, async () => {
         const world = worldOf(firstCards, listed);
         for (const machine of world.machines) {
           start(machine, { join: joinOf(world), role: machine.name === "n3" ? "witness" : "node" });

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { ContendingClients } from "../shards/contending-clients.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
+import { long } from "../../support/long-tests.ts";
 
 const settings = { "election-timeout": "300", "leader-wait-timeout": "900" };
 const longTimeout = { ...settings, "leader-wait-timeout": "20000" };
@@ -41,7 +42,7 @@ function contend({ whole }, { hot, own, count, forMs }) {
 }
 
 for (const [hot, own] of ["ab", "ba"])
-  test(`60 clients with the hot key on shard ${hot} commit together, and none is refused`, () => {
+  long(test)(`60 clients with the hot key on shard ${hot} commit together, and none is refused`, () => {
     const world = worldWithSyncs(6);
     const alone = contend(world, { hot, own, count: 1, forMs: 500 });
     const { crowd, rate } = contend(world, { hot, own, count: 60, forMs: 1000 });
@@ -123,13 +124,16 @@ test("a connection whose commands wait is not read beyond a few megabytes", () =
 });
 
 for (const [hot, own] of ["ab", "ba"])
-  test(`with the hot key on shard ${hot}, a transaction that waits longer than election-timeout keeps its other locks`, () => {
-    const world = worldWithSyncs(25, [3, 3]);
-    const alone = contend(world, { hot, own, count: 1, forMs: 1000 });
-    const { crowd, rate } = contend(world, { hot, own, count: 6, forMs: 4000 });
-    expect(rate).toBeGreaterThan(alone.rate / 2);
-    expect(crowd.leastCommits).toBeGreaterThan(1);
-  });
+  long(test)(
+    `with the hot key on shard ${hot}, a transaction that waits longer than election-timeout keeps its other locks`,
+    () => {
+      const world = worldWithSyncs(25, [3, 3]);
+      const alone = contend(world, { hot, own, count: 1, forMs: 1000 });
+      const { crowd, rate } = contend(world, { hot, own, count: 6, forMs: 4000 });
+      expect(rate).toBeGreaterThan(alone.rate / 2);
+      expect(crowd.leastCommits).toBeGreaterThan(1);
+    },
+  );
 
 test("a coordinator with a longer election-timeout than a shard that it has locked gets its turn", () => {
   const world = new StandaloneWorld([1, 1], { settings: longTimeout });
@@ -169,21 +173,24 @@ test("an attempt releases its locks when a shard answers reads but cannot commit
   expect(prepared.has(ids[0])).toBe(false);
 });
 
-test("transactions that wait for a shard which is down do not hold up those that share a key with them", () => {
-  const world = new StandaloneWorld([1, 1, 1], { settings });
-  world.whole.machine("cn1").kill();
-  const crowdOn = (tag, count) =>
-    new ContendingClients(world.whole, {
-      hot: "{a}hot",
-      ownKeys: Array.from({ length: count }, (_, at) => `{${tag}}own:${at}`),
-      machineOf: () => "an1",
-    });
-  const stuck = crowdOn("c", 20);
-  world.whole.run(1000);
-  const healthy = crowdOn("b", 1);
-  world.whole.run(1000);
-  expect(healthy.refusals).toEqual([]);
-  expect(healthy.commitCount).toBeGreaterThan(20);
-  world.whole.machine("cn1").start();
-  world.whole.runUntil("a commit of each client", () => stuck.leastCommits > 0);
-});
+long(test)(
+  "transactions that wait for a shard which is down do not hold up those that share a key with them",
+  () => {
+    const world = new StandaloneWorld([1, 1, 1], { settings });
+    world.whole.machine("cn1").kill();
+    const crowdOn = (tag, count) =>
+      new ContendingClients(world.whole, {
+        hot: "{a}hot",
+        ownKeys: Array.from({ length: count }, (_, at) => `{${tag}}own:${at}`),
+        machineOf: () => "an1",
+      });
+    const stuck = crowdOn("c", 20);
+    world.whole.run(1000);
+    const healthy = crowdOn("b", 1);
+    world.whole.run(1000);
+    expect(healthy.refusals).toEqual([]);
+    expect(healthy.commitCount).toBeGreaterThan(20);
+    world.whole.machine("cn1").start();
+    world.whole.runUntil("a commit of each client", () => stuck.leastCommits > 0);
+  },
+);

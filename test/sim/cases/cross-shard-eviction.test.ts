@@ -1,7 +1,7 @@
 // Commands on several shards keep the order of eviction-order.test.ts: a client's next command sees the eviction that its write has caused.
 
 import { expect, test } from "bun:test";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { Talk } from "./talk.ts";
 import { ThreeShards } from "./three-shards.ts";
 
@@ -45,7 +45,7 @@ const reads = {
 };
 
 for (const role of sized({ quick: ["other shard"], long: ["leader", "follower", "other shard"] }))
-  test(`at the ${role}, each read sees the eviction that each write has caused`, () => {
+  long(test)(`at the ${role}, each read sees the eviction that each write has caused`, () => {
     const { world, names } = cluster();
     const talk = new Talk(world, names[role]);
     for (const [name, lines] of Object.entries(writes))
@@ -59,17 +59,20 @@ for (const role of sized({ quick: ["other shard"], long: ["leader", "follower", 
   });
 
 for (const role of ["leader", "follower"])
-  test(`at the ${role}, the invalidation comes before the reply to a command that is pipelined behind MSET`, () => {
-    const { world, names } = cluster();
-    const talk = new Talk(world, names[role], "HELLO 3", cached, "CLIENT TRACKING on");
-    // The change by `cached` may reach this node after its reply.
-    world.run(100);
-    expect([talk.ask("STRLEN {b}cached").length, talk.takePushes()]).toEqual([1, []]);
-    talk.showsPushes = true;
-    const replies = talk.ask(...writes.MSET, "EXISTS {b}cached");
-    expect(replies.slice(0, -1).sort()).toEqual(["OK", "[invalidate, [{b}cached]]"]);
-    expect(replies.at(-1)).toBe("0");
-  });
+  long(test)(
+    `at the ${role}, the invalidation comes before the reply to a command that is pipelined behind MSET`,
+    () => {
+      const { world, names } = cluster();
+      const talk = new Talk(world, names[role], "HELLO 3", cached, "CLIENT TRACKING on");
+      // The change by `cached` may reach this node after its reply.
+      world.run(100);
+      expect([talk.ask("STRLEN {b}cached").length, talk.takePushes()]).toEqual([1, []]);
+      talk.showsPushes = true;
+      const replies = talk.ask(...writes.MSET, "EXISTS {b}cached");
+      expect(replies.slice(0, -1).sort()).toEqual(["OK", "[invalidate, [{b}cached]]"]);
+      expect(replies.at(-1)).toBe("0");
+    },
+  );
 
 test("a committed write is answered in time although a shard cannot finish its part", () => {
   const { world, shards, names } = cluster();
@@ -87,7 +90,7 @@ test("a committed write is answered in time although a shard cannot finish its p
   expect(talk.takeReplies()).toEqual(["OK"]);
 });
 
-test("continuous eviction and locks do not starve a read on several shards", () => {
+long(test)("continuous eviction and locks do not starve a read on several shards", () => {
   const { world, names } = cluster("60kb");
   const writers = Array.from({ length: 4 }, () => new Talk(world, names.leader));
   const value = "x".repeat(20_000);

@@ -45,53 +45,58 @@ function loggedBytes(world, work) {
   return total() - before;
 }
 
-test(`random scripts have a result that one server can give, in as many rounds as their reads explain (SEED=${seed})`, () => {
-  const [world, single] = [newWorld(), new StandaloneWorld([1])];
-  const scripts = new DependentScripts(seed);
-  const slots = [
-    ...new Set(scripts.filling().flatMap((args) => args.filter((arg) => /^.:/.test(arg)).map(keySlot))),
-  ];
-  for (const at of [1, 2]) {
-    const own = slots.filter(
-      (slot) => Math.floor((3 * slot) / slotCount) === at && world.mover.ownerOf(slot) === world.shards[0],
-    );
-    world.mover.move(world.shards[0], world.shards[at], own);
-    world.whole.runUntil("the slots have migrated", () => world.mover.isIdle);
-  }
-  world.whole.run(2000);
-  const both = (args) => [world, single].map(({ whole }) => textOf(whole.call("an1", args)));
-  for (let done = 0; done < count; done++) {
-    if (done % 6 === 0) for (const args of [["FLUSHDB"], ...scripts.filling()]) both(args);
-    expect(nodes.map((name) => world.keyspaceOf(name).db(0).size > 50 || done % 6 > 0)).toEqual([
-      true,
-      true,
-      true,
-    ]);
-    const [next, name] = [scripts.next(), nodes[done % 3]];
-    const before = rollbacksOf(world, name);
-    const reply = world.whole.call(name, next.args);
-    const { shown } = next;
-    const texts = reply.items?.map(textOf) ?? [textOf(reply)];
-    const expected = single.whole.call("an1", replayOf(next, texts)).items?.map(textOf);
-    expect({ shown, texts }).toEqual({ shown, texts: expected });
-    const excess = Math.max(0, rollbacksOf(world, name) - before - next.rollbacksMax);
-    expect({ shown, excess }).toEqual({ shown, excess: 0 });
-    if (done % 6 === 5) expect(new Set(both(contentsCall())).size).toBe(1);
-  }
-});
+long(test)(
+  `random scripts have a result that one server can give, in as many rounds as their reads explain (SEED=${seed})`,
+  () => {
+    const [world, single] = [newWorld(), new StandaloneWorld([1])];
+    const scripts = new DependentScripts(seed);
+    const slots = [
+      ...new Set(scripts.filling().flatMap((args) => args.filter((arg) => /^.:/.test(arg)).map(keySlot))),
+    ];
+    for (const at of [1, 2]) {
+      const own = slots.filter(
+        (slot) => Math.floor((3 * slot) / slotCount) === at && world.mover.ownerOf(slot) === world.shards[0],
+      );
+      world.mover.move(world.shards[0], world.shards[at], own);
+      world.whole.runUntil("the slots have migrated", () => world.mover.isIdle);
+    }
+    world.whole.run(2000);
+    const both = (args) => [world, single].map(({ whole }) => textOf(whole.call("an1", args)));
+    for (let done = 0; done < count; done++) {
+      if (done % 6 === 0) for (const args of [["FLUSHDB"], ...scripts.filling()]) both(args);
+      expect(nodes.map((name) => world.keyspaceOf(name).db(0).size > 50 || done % 6 > 0)).toEqual([
+        true,
+        true,
+        true,
+      ]);
+      const [next, name] = [scripts.next(), nodes[done % 3]];
+      const before = rollbacksOf(world, name);
+      const reply = world.whole.call(name, next.args);
+      const { shown } = next;
+      const texts = reply.items?.map(textOf) ?? [textOf(reply)];
+      const expected = single.whole.call("an1", replayOf(next, texts)).items?.map(textOf);
+      expect({ shown, texts }).toEqual({ shown, texts: expected });
+      const excess = Math.max(0, rollbacksOf(world, name) - before - next.rollbacksMax);
+      expect({ shown, excess }).toEqual({ shown, excess: 0 });
+      if (done % 6 === 5) expect(new Set(both(contentsCall())).size).toBe(1);
+    }
+  },
+);
 
-test.each([
-  ["the last name of KEYS", "local k = redis.call('KEYS', 'job:*') return redis.call('DEL', k[#k])"],
-  [
-    "the middle name of KEYS",
-    "local k = redis.call('KEYS', 'job:*') return redis.call('DEL', k[math.ceil(#k / 2)])",
-  ],
-  [
-    "the last name of a SCAN step",
-    "local k = redis.call('SCAN', 0, 'COUNT', 150)[2] return redis.call('DEL', k[#k])",
-  ],
-  ["RANDOMKEY", "return redis.call('DEL', redis.call('RANDOMKEY'))"],
-])("a script deletes %s in a few rounds, while other keys keep expiring", (_, body) => {
+long(
+  test.each([
+    ["the last name of KEYS", "local k = redis.call('KEYS', 'job:*') return redis.call('DEL', k[#k])"],
+    [
+      "the middle name of KEYS",
+      "local k = redis.call('KEYS', 'job:*') return redis.call('DEL', k[math.ceil(#k / 2)])",
+    ],
+    [
+      "the last name of a SCAN step",
+      "local k = redis.call('SCAN', 0, 'COUNT', 150)[2] return redis.call('DEL', k[#k])",
+    ],
+    ["RANDOMKEY", "return redis.call('DEL', redis.call('RANDOMKEY'))"],
+  ]),
+)("a script deletes %s in a few rounds, while other keys keep expiring", (_, body) => {
   const world = newWorld();
   for (const machine of world.whole.machines)
     machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 3, backgroundMsMax: 3.1, loopMsMax: 3.1 };

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import {
   checkpointSettings,
   checkpointWorld,
@@ -19,20 +19,20 @@ const countsOf = (world, name) => {
   const { mergedCount, received } = memberOf(world, name).exchange;
   return { mergedCount, received };
 };
-const long = "v".repeat(100);
+const longText = "v".repeat(100);
 const before = [
   `HSET h ${numbers(300)
-    .flatMap((at) => [`f${at}`, long])
+    .flatMap((at) => [`f${at}`, longText])
     .join(" ")}`,
   "HEXPIRE h 1000 FIELDS 2 f1 f2",
   `RPUSH l ${numbers(300)
-    .map(() => long)
+    .map(() => longText)
     .join(" ")}`,
-  `ZADD z 1 ${long} 2 b`,
-  `SADD set ${long} b`,
-  `XADD x 1-1 f ${long}`,
+  `ZADD z 1 ${longText} 2 b`,
+  `SADD set ${longText} b`,
+  `XADD x 1-1 f ${longText}`,
   "XGROUP CREATE x g 0",
-  `JSON.SET j $ '{"a":"${long}"}'`,
+  `JSON.SET j $ '{"a":"${longText}"}'`,
   "BF.ADD bloom a",
   "SETRANGE buffer 2000 x",
   "INCR n",
@@ -42,7 +42,7 @@ const before = [
   "ACL SETUSER old on nopass ~* +@all",
   "FT.CREATE old PREFIX 1 h SCHEMA f1 TAG",
   "SELECT 1",
-  `MSET a ${long} b ${long}`,
+  `MSET a ${longText} b ${longText}`,
 ];
 const changes = {
   nothing: [],
@@ -116,7 +116,7 @@ test("a follower whose unchanged key differs from the leader's gets the whole sn
   expect(world.call("n2", ["RAFT.DEBUG", "DIGEST"])).toEqual(world.call("n1", ["RAFT.DEBUG", "DIGEST"]));
 });
 
-test.each(["2kb", "0"])(
+long(test.each(["2kb", "0"]))(
   "a power cut at any operation of a catch-up loses nothing; tier-memory %s",
   (budget) => {
     let count = 1;

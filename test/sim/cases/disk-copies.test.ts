@@ -5,6 +5,7 @@ import { runMachineSeed } from "../machines/machine-history.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
+import { long } from "../../support/long-tests.ts";
 
 test("copies that have become a cluster in isolation do not take over a member without a name", () => {
   const world = new VirtualWorld({ seed: 1, machines: 3, isWatched: false });
@@ -76,7 +77,7 @@ test("followers give up uncommitted entries of a term that has had two leaders",
   expect(new Set(world.machines.map(({ process }) => stateDigest(process.node.keyspace))).size).toBe(1);
 });
 
-test.each([1, 4])("the history with seed %d holds", async (seed) => {
+long(test.each([1, 4]))("the history with seed %d holds", async (seed) => {
   expect((await runMachineSeed(seed)).failure).toBeNull();
 });
 
@@ -99,7 +100,7 @@ test("a wiped node with init is called in time although its members have been gi
   }
 });
 
-test("a history is the same when its text is kept", async () => {
+long(test)("a history is the same when its text is kept", async () => {
   const [plain, traced] = [await runMachineSeed(5), await runMachineSeed(5, { traceLinesMax: 1 })];
   expect([traced.events, traced.virtualMs, traced.workload]).toEqual([
     plain.events,

@@ -9,7 +9,7 @@ import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 
 const plentyBytes = 1e9;
 const ownDiskFull =
@@ -239,36 +239,39 @@ test("with all disks full reads go on, through a leader's death and a power cut 
 });
 
 for (const size of [3, 5])
-  test(`a leader of ${size} that comes back with more than full nodes could store does not keep the rest from serving`, () => {
-    const world = worldOf(size, { "log-segment-size": "256kb" });
-    const leader = world.leader as VirtualMachine;
-    const others = world.machines.filter((machine) => machine !== leader);
-    for (const { disk } of others.slice(0, (size + 1) / 2)) disk.freeBytes = 0;
-    const clients = [1, 2, 3, 4].map(() => world.connect(leader.name));
-    let refused = false;
-    while (!refused) {
-      for (const client of clients)
-        client.send(["DEL", filler], (reply) => {
-          if (reply !== null && textOf(reply) === majorityFull) refused = true;
-        });
-      world.run(200);
-    }
-    expect(ask(world, leader.name, "GET", "k")).toBe("v");
-    leader.kill();
-    leader.start();
-    // Nobody who lacks what the leader has left can vote for it in vain for ever.
-    let answer = "";
-    const startMs = world.time.nowMs;
-    for (; answer !== "v" && world.time.nowMs - startMs < 60_000; world.run(100))
-      if (world.leader !== undefined) answer = ask(world, world.leader.name, "GET", "k");
-    expect(answer).toBe("v");
-    expect(ask(world, leaderName(world), "SET", "k", "w")).toStartWith("-MISCONF ");
-    for (const { disk } of world.machines) disk.freeBytes = plentyBytes;
-    expect(recoveryMs(world, () => leaderName(world))).toBeLessThan(1000);
-    world.settle();
-  });
+  long(test)(
+    `a leader of ${size} that comes back with more than full nodes could store does not keep the rest from serving`,
+    () => {
+      const world = worldOf(size, { "log-segment-size": "256kb" });
+      const leader = world.leader as VirtualMachine;
+      const others = world.machines.filter((machine) => machine !== leader);
+      for (const { disk } of others.slice(0, (size + 1) / 2)) disk.freeBytes = 0;
+      const clients = [1, 2, 3, 4].map(() => world.connect(leader.name));
+      let refused = false;
+      while (!refused) {
+        for (const client of clients)
+          client.send(["DEL", filler], (reply) => {
+            if (reply !== null && textOf(reply) === majorityFull) refused = true;
+          });
+        world.run(200);
+      }
+      expect(ask(world, leader.name, "GET", "k")).toBe("v");
+      leader.kill();
+      leader.start();
+      // Nobody who lacks what the leader has left can vote for it in vain for ever.
+      let answer = "";
+      const startMs = world.time.nowMs;
+      for (; answer !== "v" && world.time.nowMs - startMs < 60_000; world.run(100))
+        if (world.leader !== undefined) answer = ask(world, world.leader.name, "GET", "k");
+      expect(answer).toBe("v");
+      expect(ask(world, leaderName(world), "SET", "k", "w")).toStartWith("-MISCONF ");
+      for (const { disk } of world.machines) disk.freeBytes = plentyBytes;
+      expect(recoveryMs(world, () => leaderName(world))).toBeLessThan(1000);
+      world.settle();
+    },
+  );
 
-test("a change of the membership that full nodes cannot come to is answered in time", () => {
+long(test)("a change of the membership that full nodes cannot come to is answered in time", () => {
   const world = worldOf(3);
   const leader = world.leader as VirtualMachine;
   const others = world.machines.filter((machine) => machine !== leader);
@@ -289,7 +292,7 @@ test("a change of the membership that full nodes cannot come to is answered in t
   world.runUntil("it is done after all", () => leader.process?.node.raftStatus().nodeCount === 2);
 });
 
-test("a write that is refused is told why, also when the reason goes away at that moment", () => {
+long(test)("a write that is refused is told why, also when the reason goes away at that moment", () => {
   const world = worldOf(3, { "log-segment-size": "64kb" });
   const leader = world.leader as VirtualMachine;
   const others = world.machines.filter((machine) => machine !== leader);
@@ -351,6 +354,8 @@ testHistories(
   sized({ quick: 1, long: 2 }),
   (seed) => underFullDisks(seed, false),
 );
-testHistories("disks that fill up and are cleared, with the proxy", sized({ quick: 1, long: 2 }), (seed) =>
-  underFullDisks(seed, true),
+long(testHistories)(
+  "disks that fill up and are cleared, with the proxy",
+  sized({ quick: 1, long: 2 }),
+  (seed) => underFullDisks(seed, true),
 );

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 import { ThreeShards } from "./three-shards.ts";
@@ -103,7 +103,7 @@ function threeShards() {
 }
 
 for (const build of [oneShard, threeShards])
-  test.each(sized({ quick: [1], long: [1, 2, 3, 4, 5, 6] }))(
+  long(test.each(sized({ quick: [1], long: [1, 2, 3, 4, 5, 6] })))(
     `pipelines that are returned keep their order and take effect once, also at a failover (${build.name}, seed %d)`,
     (seed) => {
       const { world, shard, tags } = build(seed);

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { readiness } from "../../../src/web/health.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { doctor } from "../machines/operator-view.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { dataPath } from "../world/virtual-process.ts";
@@ -49,13 +49,15 @@ function remove(world, id) {
 }
 
 describe("a node that has timed out", () => {
-  test.each([
-    ["init", init],
-    ["bootstrap-expect 1", { "bootstrap-expect": "1" }],
-    ["no option", {}],
-    ["a join that names only itself", { join: "n1:6379", "bootstrap-expect": "1" }],
-    ["join and a used id", { join: "n2:6379" }],
-  ])("as a voter, and then as a spare, joins again with %s", (name, settings) => {
+  long(
+    test.each([
+      ["init", init],
+      ["bootstrap-expect 1", { "bootstrap-expect": "1" }],
+      ["no option", {}],
+      ["a join that names only itself", { join: "n1:6379", "bootstrap-expect": "1" }],
+      ["join and a used id", { join: "n2:6379" }],
+    ]),
+  )("as a voter, and then as a spare, joins again with %s", (name, settings) => {
     const world = replacingWorld(settings);
     const machine = world.machine("n1");
     if (name.endsWith("used id")) machine.reconfigure({ id: String(idOf(machine)) });

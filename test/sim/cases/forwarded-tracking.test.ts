@@ -1,7 +1,7 @@
 // Client-side caches behave on a gateway, on a follower and on a node of another shard as they do on the leader.
 
 import { expect, test } from "bun:test";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 
 /** The keys of {a} are in the first shard, and those of {b} in the last. */
@@ -39,7 +39,7 @@ const writes = [
 ];
 
 for (const shards of sized({ quick: [2], long: [1, 2] })) {
-  test(`with ${shards} shards, NOLOOP hides a client's own writes and no others`, () => {
+  long(test)(`with ${shards} shards, NOLOOP hides a client's own writes and no others`, () => {
     const { world, entrances } = worldOf(shards);
     for (const entrance of entrances)
       for (const mode of ["NOLOOP", "NOLOOP BCAST"]) {

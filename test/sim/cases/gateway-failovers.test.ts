@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { idOf } from "./node-lives.ts";
+import { long } from "../../support/long-tests.ts";
 
 const leaderWaitMs = 1500;
 const loading = expect.stringMatching(/^-LOADING /);
@@ -60,26 +61,29 @@ test("without a majority, commands get LOADING, and a write that may have been e
   expect(worker.ask()).toEqual(["[q, x]"]);
 });
 
-test("a subscriber gets the messages of an outage from the backlog, and is disconnected beyond it", () => {
-  const { world, whole, shard, gateway, leader } = oneShard();
-  const [subscriber, bystander] = [world.talk(gateway, "HELLO 3"), world.talk(gateway)];
-  subscriber.subscribe("news");
-  const publisher = whole.connect(leader.name);
-  const publishInOutage = (payloads) => {
-    const heal = world.cut(gateway, shard.machines);
-    whole.run(1000);
-    for (const payload of payloads) publisher.send(["PUBLISH", "news", payload], () => undefined);
-    whole.runUntil("the messages are published", () => publisher.openCount === 0);
-    whole.run(100);
-    heal();
-    whole.run(1500);
-  };
-  publishInOutage(["1", "2"]);
-  expect(subscriber.takePushes()).toEqual(["[message, news, 1]", "[message, news, 2]"]);
-  publishInOutage(Array.from({ length: 34 }, () => "x".repeat(2 ** 20)));
-  expect([subscriber.takePushes().length, subscriber.ask("PING")]).toEqual([0, ["lost"]]);
-  expect(bystander.ask("INCR n")).toEqual(["1"]);
-});
+long(test)(
+  "a subscriber gets the messages of an outage from the backlog, and is disconnected beyond it",
+  () => {
+    const { world, whole, shard, gateway, leader } = oneShard();
+    const [subscriber, bystander] = [world.talk(gateway, "HELLO 3"), world.talk(gateway)];
+    subscriber.subscribe("news");
+    const publisher = whole.connect(leader.name);
+    const publishInOutage = (payloads) => {
+      const heal = world.cut(gateway, shard.machines);
+      whole.run(1000);
+      for (const payload of payloads) publisher.send(["PUBLISH", "news", payload], () => undefined);
+      whole.runUntil("the messages are published", () => publisher.openCount === 0);
+      whole.run(100);
+      heal();
+      whole.run(1500);
+    };
+    publishInOutage(["1", "2"]);
+    expect(subscriber.takePushes()).toEqual(["[message, news, 1]", "[message, news, 2]"]);
+    publishInOutage(Array.from({ length: 34 }, () => "x".repeat(2 ** 20)));
+    expect([subscriber.takePushes().length, subscriber.ask("PING")]).toEqual([0, ["lost"]]);
+    expect(bystander.ask("INCR n")).toEqual(["1"]);
+  },
+);
 
 test("a subscriber waits for the only member that has its next messages", () => {
   const { world, whole, shard, gateway, leader, followers } = oneShard();

@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
+import { long } from "../../support/long-tests.ts";
 
 const electionTimeoutMs = 300;
 const settings = { standalone: "yes", "election-timeout": String(electionTimeoutMs) };
@@ -9,42 +10,45 @@ const settings = { standalone: "yes", "election-timeout": String(electionTimeout
 const preparedCount = (shard) => shard.leader.process.node.keyspace.shard.transactions.prepared.size;
 
 for (const fault of ["kill", "freeze"])
-  test(`${fault} of a gateway in a cross-shard transaction delays others by about one election timeout, and leaves nothing behind`, () => {
-    const world = new GatewayWorld({ shards: 2, settings }).form();
-    const { whole, shards } = world;
-    world.migrate("b", 1);
-    const [failing, healthy] = [world.addGateway(), world.addGateway()];
-    const other = world.talk(healthy, "MSET {a}k old {b}k old");
-    world.talk(failing, "HELLO 3").subscribe("news");
-    for (const keys of ["{a}q", "{b}q", "{a}q {b}q"]) world.talk(failing).send(`BLPOP ${keys} 0`);
-    whole.run(100);
-    expect(other.ask("PUBLISH news x")).toEqual(["1"]);
-    const writer = world.talk(failing);
-    writer.send("MSET {a}k new {b}k new");
-    const isLocked = () => shards.some((shard) => preparedCount(shard) > 0);
-    for (let count = 0; count < 5000 && !isLocked(); count++) whole.run(0.02);
-    expect(isLocked()).toBe(true);
-    failing[fault]();
+  long(test)(
+    `${fault} of a gateway in a cross-shard transaction delays others by about one election timeout, and leaves nothing behind`,
+    () => {
+      const world = new GatewayWorld({ shards: 2, settings }).form();
+      const { whole, shards } = world;
+      world.migrate("b", 1);
+      const [failing, healthy] = [world.addGateway(), world.addGateway()];
+      const other = world.talk(healthy, "MSET {a}k old {b}k old");
+      world.talk(failing, "HELLO 3").subscribe("news");
+      for (const keys of ["{a}q", "{b}q", "{a}q {b}q"]) world.talk(failing).send(`BLPOP ${keys} 0`);
+      whole.run(100);
+      expect(other.ask("PUBLISH news x")).toEqual(["1"]);
+      const writer = world.talk(failing);
+      writer.send("MSET {a}k new {b}k new");
+      const isLocked = () => shards.some((shard) => preparedCount(shard) > 0);
+      for (let count = 0; count < 5000 && !isLocked(); count++) whole.run(0.02);
+      expect(isLocked()).toBe(true);
+      failing[fault]();
 
-    const startMs = whole.time.nowMs;
-    const [values, written] = other.ask("MGET {a}k {b}k", "MSET {a}k later {b}k later");
-    expect(["[old, old]", "[new, new]"]).toContain(values);
-    expect(written).toBe("OK");
-    expect(whole.time.nowMs - startMs).toBeLessThan(1.5 * electionTimeoutMs);
+      const startMs = whole.time.nowMs;
+      const [values, written] = other.ask("MGET {a}k {b}k", "MSET {a}k later {b}k later");
+      expect(["[old, old]", "[new, new]"]).toContain(values);
+      expect(written).toBe("OK");
+      expect(whole.time.nowMs - startMs).toBeLessThan(1.5 * electionTimeoutMs);
 
-    const isGone = () => world.leftovers().length === 0 && other.ask("PUBLISH news x")[0] === "0";
-    whole.runUntil("the gateway's waiters, locks and subscribers are gone", isGone, 5 * electionTimeoutMs);
-    other.ask("RPUSH {a}q x", "RPUSH {b}q y");
-    whole.run(50);
-    expect(other.ask("LPOP {a}q", "LPOP {b}q")).toEqual(["x", "y"]);
-    if (fault === "kill") return;
+      const isGone = () => world.leftovers().length === 0 && other.ask("PUBLISH news x")[0] === "0";
+      whole.runUntil("the gateway's waiters, locks and subscribers are gone", isGone, 5 * electionTimeoutMs);
+      other.ask("RPUSH {a}q x", "RPUSH {b}q y");
+      whole.run(50);
+      expect(other.ask("LPOP {a}q", "LPOP {b}q")).toEqual(["x", "y"]);
+      if (fault === "kill") return;
 
-    failing.resume();
-    expect(writer.ask()).toEqual(["OK"]);
-    const last = values === "[new, new]" ? "[later, later]" : "[new, new]";
-    expect(other.ask("MGET {a}k {b}k")).toEqual([last]);
-    whole.runUntil("its subscriber counts again", () => other.ask("PUBLISH news x")[0] === "1");
-  });
+      failing.resume();
+      expect(writer.ask()).toEqual(["OK"]);
+      const last = values === "[new, new]" ? "[later, later]" : "[new, new]";
+      expect(other.ask("MGET {a}k {b}k")).toEqual([last]);
+      whole.runUntil("its subscriber counts again", () => other.ask("PUBLISH news x")[0] === "1");
+    },
+  );
 
 for (const shards of [1, 2])
   test(`with ${shards} shards, a gateway that has not heard of a deletion gets no element for that user, though it is created again`, () => {

@@ -5,6 +5,7 @@ import { featureLevel } from "../../../src/base/version.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { usualNetwork } from "../world/virtual-network.ts";
+import { long } from "../../support/long-tests.ts";
 
 const large = "0123456789abcdef".repeat(100_000);
 /** At 4 Mbit/s, `large` takes 3.2 seconds. */
@@ -41,10 +42,12 @@ function timeOf(whole, run) {
 }
 
 describe.each(["gateway", "node of another shard"])("a %s behind a slow line", (kind) => {
-  test.each([
-    ["GET", [], large],
-    ["SET", [large], "OK"],
-  ])("gets the reply to a large %s, and small commands pass it", (name, values, expected) => {
+  long(
+    test.each([
+      ["GET", [], large],
+      ["SET", [large], "OK"],
+    ]),
+  )("gets the reply to a large %s, and small commands pass it", (name, values, expected) => {
     const { world, whole, origin, hits } = behindSlowLine(kind);
     const other = world.talk(origin, "SET {a}small 0");
     const before = hits();

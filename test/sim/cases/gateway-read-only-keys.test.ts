@@ -8,6 +8,7 @@ import { roundId } from "../../../src/shard-state/transactions.ts";
 import { harnessWith } from "../../commands/harness.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { ownRequestsOf } from "../gateways/own-requests.ts";
+import { long } from "../../support/long-tests.ts";
 
 const named = (key) => ({ dbIndex: 0, key });
 const callsOf = (...lines) => lines.map((line) => ({ dbIndex: 0, args: line.split(" ") }));
@@ -55,17 +56,19 @@ function twoShards(rules = "~app:* %R~shared:* +@all -@admin") {
 const keys = [named("shared:own")];
 const pieces = forged("shared:own", "SET shared:own forged");
 
-test.each([
-  ["is gathered twice", [{ keys, pieces }, { keys }]],
-  ["comes after its value", [{ pieces }, { keys }]],
-])("a key of the home keeps its value if its name %s", (_how, gathered) => {
+long(
+  test.each([
+    ["is gathered twice", [{ keys, pieces }, { keys }]],
+    ["comes after its value", [{ pieces }, { keys }]],
+  ]),
+)("a key of the home keeps its value if its name %s", (_how, gathered) => {
   const { admin, commit, prepare } = twoShards();
   expect(prepare([])).toContain("prepared");
   const reply = commit(gathered);
   expect([admin.ask("GET shared:own"), reply.split(" ")[0]]).toEqual([["real"], "-TRYAGAIN"]);
 });
 
-test.each([true, false])(
+long(test.each([true, false]))(
   "a forged stream that XREADGROUP changes is not sent to its shard, in a round: %p",
   (isGathered) => {
     const { commit, home, prepare } = twoShards();
@@ -90,7 +93,7 @@ test("a user cannot add a script to the transaction of another", () => {
   expect(admin.ask("GET shared:own")).toEqual(["real"]);
 });
 
-test("clients still read such keys in gathered transactions, and flush them if they may", () => {
+long(test)("clients still read such keys in gathered transactions, and flush them if they may", () => {
   const { admin, client } = twoShards();
   admin.ask("SADD shared:{far}set a b", "PFADD shared:{far}count a b c");
   expect(

@@ -111,7 +111,7 @@ test.each(["old", "new"])(
   },
 );
 
-test.each([0, 1])("the clients of a stale login are closed when shard %d has only new links", (at) => {
+long(test.each([0, 1]))("the clients of a stale login are closed when shard %d has only new links", (at) => {
   const { admin, machine, whole, world } = cluster({ shards: 2 });
   const client = world.talk(machine, "AUTH app old");
   admin("ACL SETUSER app resetpass >new");
@@ -155,7 +155,7 @@ test("clients survive a change of cluster-password and the restarts after it", (
   restartAll(shard, () => expect(client.ask("GET secret")).toEqual(["42"]));
 });
 
-test("the tickets of level 17 are exchanged when the level rises, and then prove nothing", () => {
+long(test)("the tickets of level 17 are exchanged when the level rises, and then prove nothing", () => {
   const { admin, machine, readWith, ticketOf, whole, world } = cluster({
     settings: { ...nodeLogin, "max-feature-level": "17" },
   });

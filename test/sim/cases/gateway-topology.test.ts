@@ -5,6 +5,7 @@ import { Application } from "../gateways/application.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { notificationSettings } from "../gateways/message-trial.ts";
 import { idOf } from "./node-lives.ts";
+import { long } from "../../support/long-tests.ts";
 
 const settings = { standalone: "yes", ...notificationSettings };
 
@@ -19,7 +20,7 @@ function untilOk(world, machine, line) {
   expect([line, reply]).toEqual([line, "OK"]);
 }
 
-test("a gateway follows when all members are replaced one by one", () => {
+long(test)("a gateway follows when all members are replaced one by one", () => {
   const world = new GatewayWorld({ settings }).form();
   const [shard] = world.shards;
   const gateway = world.addGateway();
@@ -38,7 +39,7 @@ test("a gateway follows when all members are replaced one by one", () => {
   application.finish();
 });
 
-test("one shard becomes two, and the gateway's home shard is removed, while clients run", () => {
+long(test)("one shard becomes two, and the gateway's home shard is removed, while clients run", () => {
   const world = new GatewayWorld({ shards: 2, settings });
   const [home, other] = world.shards;
   for (const shard of world.shards) shard.formCluster();

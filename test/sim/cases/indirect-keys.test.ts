@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { redis8Level } from "../../../src/base/version.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
+import { long } from "../../support/long-tests.ts";
 
 const get = `"return redis.call('get', 'c')"`;
 const library = `"#!lua name=l\\nredis.register_function('f', function() return redis.call('get', 'c') end)"`;
@@ -44,7 +45,7 @@ test.each(["n1", "n2"])("a client of %s hears of the keys that were read, and of
   expect(told(world, node, "MULTI", "GET c", `EVAL "redis.call('incr', 'c')" 0`, "EXEC")).toEqual([key, ""]);
 });
 
-test("a client empties its cache when the keys that were read are unknown", () => {
+long(test)("a client empties its cache when the keys that were read are unknown", () => {
   const all = "[invalidate, (nil)]";
   expect(told(worldOf(redis8Level - 1), "n2", `EVAL ${get} 0`)).toEqual([all, ""]);
   const world = worldOf(redis8Level);

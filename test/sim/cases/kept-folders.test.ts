@@ -1,7 +1,7 @@
 // Which folders with the files of earlier nodes a node deletes, and what it says about the others.
 
 import { expect, test } from "bun:test";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { dataPath } from "../world/virtual-process.ts";
 import { corruptionWorld, flipMarks, mark } from "./corruption-world.ts";
 import { idOf } from "./node-lives.ts";
@@ -194,7 +194,7 @@ test("a witness deletes its folder on the word of the leader", () => {
   untilDeleted(world, witness);
 });
 
-test.each(sized({ quick: [true], long: [false, true] }))(
+long(test.each(sized({ quick: [true], long: [false, true] })))(
   "a node whose disk has no space for a second copy catches up; from a snapshot: %p",
   (isCompacted) => {
     const world = replacingWorld(join);
@@ -213,7 +213,7 @@ test.each(sized({ quick: [true], long: [false, true] }))(
   },
 );
 
-test("a power cut at any step of the deletion leaves the whole folder or nothing", () => {
+long(test)("a power cut at any step of the deletion leaves the whole folder or nothing", () => {
   const world = replacingWorld(join, { isWatched: false });
   const machine = world.machine("n1");
   const id = replace(world, machine);

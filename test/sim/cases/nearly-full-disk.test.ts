@@ -7,6 +7,7 @@ import { hardStatePath, segmentsOn, snapshotsOn } from "../faults/log-places.ts"
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { long } from "../../support/long-tests.ts";
 
 const nearlyFull = `-${errors.diskNearlyFull}`;
 const capacityBytes = 400_000;
@@ -64,20 +65,23 @@ for (const [machines, smallCount, settings] of [
   [3, 2, {}],
   [3, 3, {}],
 ] as const)
-  test(`${smallCount} small disks of ${machines} can be emptied, also after a power cut: ${JSON.stringify(settings)}`, () => {
-    const world = worldOf(machines, smallCount, settings);
-    const count = fill(world);
-    expect(count * value.length).toBeGreaterThan(capacityBytes / ("tier-memory" in settings ? 2 : 3));
-    expect(count).toBeLessThan(manyKeys);
-    expect(ask(world, "INFO", "raft")).toContain("raft_disk_refuses_growth:yes");
-    // More log than the disk holds.
-    for (let write = 0; write < manyKeys; write++) expect(ask(world, "DEL", value)).toBe("0");
-    for (const machine of world.machines) machine.cutPower();
-    for (const machine of world.machines) machine.start();
-    deleteKeys(world, 0, count >>> 1);
-    expectResumed(world);
-    expect(ask(world, "GET", `k${count - 1}`)).toBe(value);
-  });
+  long(test)(
+    `${smallCount} small disks of ${machines} can be emptied, also after a power cut: ${JSON.stringify(settings)}`,
+    () => {
+      const world = worldOf(machines, smallCount, settings);
+      const count = fill(world);
+      expect(count * value.length).toBeGreaterThan(capacityBytes / ("tier-memory" in settings ? 2 : 3));
+      expect(count).toBeLessThan(manyKeys);
+      expect(ask(world, "INFO", "raft")).toContain("raft_disk_refuses_growth:yes");
+      // More log than the disk holds.
+      for (let write = 0; write < manyKeys; write++) expect(ask(world, "DEL", value)).toBe("0");
+      for (const machine of world.machines) machine.cutPower();
+      for (const machine of world.machines) machine.start();
+      deleteKeys(world, 0, count >>> 1);
+      expectResumed(world);
+      expect(ask(world, "GET", `k${count - 1}`)).toBe(value);
+    },
+  );
 
 test("overwrites of little data are never refused, however long they go on", () => {
   const world = worldOf(3, 3);
@@ -121,19 +125,22 @@ test("a write that is too large for the space is refused for itself", () => {
 });
 
 for (const isLeader of [false, true])
-  test(`one small disk of three stops no write, and catches up once the data have shrunk: ${isLeader ? "leader" : "follower"}`, () => {
-    const world = worldOf(3, 0);
-    const small = world.machines.find((machine) => (machine === world.leader) === isLeader)!;
-    small.disk.capacityBytes = capacityBytes;
-    world.run(200);
-    expect(fill(world)).toBe(manyKeys);
-    world.runUntil("it is full", () => statusOf(small).log.isFull, 3000);
-    expect(world.leader).not.toBe(small);
-    // The leader's log still has all entries, and the way through them does not fit.
-    deleteKeys(world, 0, manyKeys - 20);
-    expectResumed(world);
-    expect(statusOf(small).disk.isNearlyFull).toBe(false);
-  });
+  long(test)(
+    `one small disk of three stops no write, and catches up once the data have shrunk: ${isLeader ? "leader" : "follower"}`,
+    () => {
+      const world = worldOf(3, 0);
+      const small = world.machines.find((machine) => (machine === world.leader) === isLeader)!;
+      small.disk.capacityBytes = capacityBytes;
+      world.run(200);
+      expect(fill(world)).toBe(manyKeys);
+      world.runUntil("it is full", () => statusOf(small).log.isFull, 3000);
+      expect(world.leader).not.toBe(small);
+      // The leader's log still has all entries, and the way through them does not fit.
+      deleteKeys(world, 0, manyKeys - 20);
+      expectResumed(world);
+      expect(statusOf(small).disk.isNearlyFull).toBe(false);
+    },
+  );
 
 test("at level 16 each nearly full leader hands over once, and the last refuses growth", () => {
   const world = worldOf(3, 3, { "max-feature-level": "16" });

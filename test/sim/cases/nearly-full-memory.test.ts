@@ -5,6 +5,7 @@ import { errors } from "../../../src/resp/errors.ts";
 import { DiskError } from "../../../src/storage/disk/disk.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { long } from "../../support/long-tests.ts";
 
 const outOfMemory = `-${errors.outOfMemory}`;
 const limitBytes = 400_000;
@@ -54,18 +55,21 @@ for (const [machines, smallCount] of [
   [3, 2],
   [3, 3],
 ])
-  test(`${smallCount} small machines of ${machines} refuse growth in time, also after a restart`, () => {
-    const world = worldOf(machines, smallCount);
-    const count = fill(world);
-    expect(count * value.length).toBeWithin(0.75 * limitBytes, 0.9 * limitBytes);
-    for (const machine of world.machines) machine.cutPower();
-    for (const machine of world.machines) machine.start();
-    world.run(2000);
-    expect(ask(world, "SET", "more", value)).toBe(outOfMemory);
-    expect(ask(world, "INFO", "raft")).toContain("raft_memory_refuses_growth:yes");
-    expect(ask(world, "GET", `k${count - 1}`)).toBe(value);
-    expectResumedAfterDeleting(world, 20);
-  });
+  long(test)(
+    `${smallCount} small machines of ${machines} refuse growth in time, also after a restart`,
+    () => {
+      const world = worldOf(machines, smallCount);
+      const count = fill(world);
+      expect(count * value.length).toBeWithin(0.75 * limitBytes, 0.9 * limitBytes);
+      for (const machine of world.machines) machine.cutPower();
+      for (const machine of world.machines) machine.start();
+      world.run(2000);
+      expect(ask(world, "SET", "more", value)).toBe(outOfMemory);
+      expect(ask(world, "INFO", "raft")).toContain("raft_memory_refuses_growth:yes");
+      expect(ask(world, "GET", `k${count - 1}`)).toBe(value);
+      expectResumedAfterDeleting(world, 20);
+    },
+  );
 
 test("a leader that alone has little memory hands over, and no write is refused", () => {
   const world = worldOf(3, 0);

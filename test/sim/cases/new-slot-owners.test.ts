@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { virtualPort } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
+import { long } from "../../support/long-tests.ts";
 
 const index = "FT.CREATE i ON HASH SCHEMA n NUMERIC";
 
@@ -31,12 +32,14 @@ function worldWithNewOwner() {
   return asker;
 }
 
-test.each([
-  ["DBSIZE", "1"],
-  ["RANDOMKEY", "k"],
-  ["KEYS *", "[k]"],
-  ["SCAN 0 COUNT 100000", "[0, [k]]"],
-  ["FT.SEARCH i * NOCONTENT", "[1, k]"],
-])("%s covers them", (command, reply) => {
+long(
+  test.each([
+    ["DBSIZE", "1"],
+    ["RANDOMKEY", "k"],
+    ["KEYS *", "[k]"],
+    ["SCAN 0 COUNT 100000", "[0, [k]]"],
+    ["FT.SEARCH i * NOCONTENT", "[1, k]"],
+  ]),
+)("%s covers them", (command, reply) => {
   expect(worldWithNewOwner().ask(command)).toEqual([reply]);
 });

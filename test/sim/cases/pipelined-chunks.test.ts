@@ -7,7 +7,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { forEachCommand } from "../../../src/node/requests/batch-reader.ts";
 import { ReplyParser } from "../../../src/resp/reply-parser.ts";
 import { encodeRequests } from "../../../src/resp/request-encoder.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { testHistories } from "../histories.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
@@ -85,7 +85,7 @@ function observe(seed, lines, isInline) {
   };
 }
 
-test.each([1, 2, 3])("commands in one chunk and inline ones do the same (seed %i)", (seed) => {
+long(test.each([1, 2, 3]))("commands in one chunk and inline ones do the same (seed %i)", (seed) => {
   const lines = randomPipeline(new SeededRandom(seed));
   const queued = observe(seed, lines, true);
   const whole = observe(seed, lines, false);

@@ -67,7 +67,7 @@ function expectAsOneServer(lines, { first = [], after = [], settings = {} } = {}
   return three.commits;
 }
 
-test("300 scripts take a few log entries through a leader, a follower and a gateway", () => {
+long(test)("300 scripts take a few log entries through a leader, a follower and a gateway", () => {
   const world = new GatewayWorld({ shards: 3, settings: { standalone: "yes" } }).form();
   for (const [at, tag] of [..."abc"].entries()) world.migrate(tag, at);
   const { leader, machines } = world.shards[0];

@@ -15,7 +15,7 @@ import { readFormerMember } from "../../../src/storage/notes/former-member.ts";
 import { dataPath, type Settings } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { peerVersion } from "../../peer/peer-version.ts";
 
 function pick<Item>(items: readonly Item[], random: SeededRandom): Item {
@@ -100,7 +100,7 @@ testHistories(
   (seed) => damagedUnderLoad(seed, { machines: 3, victims: 1 }),
 );
 
-testHistories(
+long(testHistories)(
   "two of five are damaged at the same time under load, and the leader dies meanwhile",
   sized({ quick: 1, long: 3 }),
   (seed) => damagedUnderLoad(seed, { machines: 5, victims: 2 }),
@@ -206,7 +206,7 @@ function withDamaged(
   return { world, victim, oldId };
 }
 
-test.each(sized({ quick: ["power cut"] as const, long: ["power cut", "killed"] as const }))(
+long(test.each(sized({ quick: ["power cut"] as const, long: ["power cut", "killed"] as const })))(
   "%s at any operation of the disk: the next start resumes, under the same id",
   (end) => {
     let struck = 0;

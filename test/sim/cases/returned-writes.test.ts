@@ -2,7 +2,7 @@
 // key, and commands that would take the element of a client that blocks on several shards.
 
 import { expect, test } from "bun:test";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
 const script = (body, ...rest) => `EVAL "${body}" ${rest.join(" ")}`;
@@ -65,34 +65,41 @@ for (const [place, placeOf] of Object.entries(places)) {
     expect(talk.ask("SET {b}x 1", read("{c}far"), "SET {b}near later")).toEqual(["OK", "[near, far]", "OK"]);
   });
 
-  test(`on the ${place}, nothing that is sent with a push takes the element of a blocked client`, () => {
-    const world = new StandaloneWorld([1, 3, 1]);
-    const [blocked, talk] = [world.connect("cn1"), world.connect(placeOf(world))];
-    const takers = [
-      [["LPOP {b}q"], "(nil)"],
-      [["DEL {b}q"], "0"],
-      [["SET {b}q text", "DEL {b}q"], "OK 1"],
-      [["BLPOP {b}q 0.05"], "(nil)"],
-      [["LMOVE {b}q {b}other LEFT LEFT"], "(nil)"],
-      [["LMOVE {b}q {a}other LEFT LEFT"], "(nil)"],
-      [["MULTI", "LPOP {b}q", "EXEC"], "OK QUEUED [(nil)]"],
-      [["MULTI", "LPOP {b}q", "GET {a}none", "EXEC"], "OK QUEUED QUEUED [(nil), (nil)]"],
-      [[script("return redis.call('LPOP', KEYS[1])", 1, "{b}q")], "(nil)"],
-      [[script("return redis.call('LPOP', '{b}q')", 1, "{b}x")], "(nil)"],
-      [[script("return redis.call('LPOP', '{b}' .. 'q')", 2, "{a}x", "{c}x")], "(nil)"],
-      [["SET {a}x 1", "SET {c}x 1", "LPOP {b}q", "SET {a}x 2"], "OK OK (nil) OK"],
-      [["FLUSHALL"], "OK"],
-    ];
-    for (const [lines, expected] of takers) {
-      blocked.send("BLPOP {c}q {b}q 5");
-      world.whole.run(300);
-      delaySignal(world);
-      const replies = talk.ask("RPUSH {b}q job", ...lines, "RPUSH {b}q second");
-      expect([lines, replies.join(" "), blocked.ask()]).toEqual([lines, `1 ${expected} 1`, ["[{b}q, job]"]]);
-      talk.ask("DEL {b}q");
-    }
-    expect(digestsOf(world).size).toBe(1);
-  });
+  long(test)(
+    `on the ${place}, nothing that is sent with a push takes the element of a blocked client`,
+    () => {
+      const world = new StandaloneWorld([1, 3, 1]);
+      const [blocked, talk] = [world.connect("cn1"), world.connect(placeOf(world))];
+      const takers = [
+        [["LPOP {b}q"], "(nil)"],
+        [["DEL {b}q"], "0"],
+        [["SET {b}q text", "DEL {b}q"], "OK 1"],
+        [["BLPOP {b}q 0.05"], "(nil)"],
+        [["LMOVE {b}q {b}other LEFT LEFT"], "(nil)"],
+        [["LMOVE {b}q {a}other LEFT LEFT"], "(nil)"],
+        [["MULTI", "LPOP {b}q", "EXEC"], "OK QUEUED [(nil)]"],
+        [["MULTI", "LPOP {b}q", "GET {a}none", "EXEC"], "OK QUEUED QUEUED [(nil), (nil)]"],
+        [[script("return redis.call('LPOP', KEYS[1])", 1, "{b}q")], "(nil)"],
+        [[script("return redis.call('LPOP', '{b}q')", 1, "{b}x")], "(nil)"],
+        [[script("return redis.call('LPOP', '{b}' .. 'q')", 2, "{a}x", "{c}x")], "(nil)"],
+        [["SET {a}x 1", "SET {c}x 1", "LPOP {b}q", "SET {a}x 2"], "OK OK (nil) OK"],
+        [["FLUSHALL"], "OK"],
+      ];
+      for (const [lines, expected] of takers) {
+        blocked.send("BLPOP {c}q {b}q 5");
+        world.whole.run(300);
+        delaySignal(world);
+        const replies = talk.ask("RPUSH {b}q job", ...lines, "RPUSH {b}q second");
+        expect([lines, replies.join(" "), blocked.ask()]).toEqual([
+          lines,
+          `1 ${expected} 1`,
+          ["[{b}q, job]"],
+        ]);
+        talk.ask("DEL {b}q");
+      }
+      expect(digestsOf(world).size).toBe(1);
+    },
+  );
 }
 
 /** The clients that block on cn1 hear of their elements late, so that any other command would come first. */

@@ -5,6 +5,7 @@ import { errorFor } from "../../../src/resp/errors.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 import { ThreeShards } from "./three-shards.ts";
+import { long } from "../../support/long-tests.ts";
 
 const keys = ["{a}1", "{b}1", "{c}1", "{b}2", "{a}2", "{c}2"];
 const allowed = "on >p ~* &* +@all";
@@ -26,7 +27,7 @@ function countersAround(world, { writer, admin, change }) {
   return { after, later: read() };
 }
 
-test("on shards, a pipeline ends at the change of its user, on a leader and on a follower", () => {
+long(test)("on shards, a pipeline ends at the change of its user, on a leader and on a follower", () => {
   const three = new ThreeShards();
   const [first] = three.shards;
   const admin = three.talk(1);

@@ -37,8 +37,9 @@ function threeNodes(settings) {
 
 for (const settings of [{ "follower-mode": "standalone" }, { standalone: "yes" }]) {
   const [name] = Object.keys(settings);
-  test(`rolling restarts of one shard lose no job, with the option ${name}`, () =>
-    expectNoLoss(threeNodes(settings), ["{a}"]));
+  long(test)(`rolling restarts of one shard lose no job, with the option ${name}`, () =>
+    expectNoLoss(threeNodes(settings), ["{a}"]),
+  );
 
   long(test)(`rolling restarts of three shards lose no job, with the option ${name}`, () =>
     expectNoLoss(new ThreeShards({ ...drain, ...settings }).world, ["{a}", "{b}", "{c}"]),

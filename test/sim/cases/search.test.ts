@@ -11,7 +11,7 @@ import {
   vectorDefinitions,
 } from "../../search/vectors/random-vectors.ts";
 import { plain } from "../../server/test-client.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 
@@ -26,52 +26,55 @@ function newWorld() {
   return world;
 }
 
-test(`queries equal a scan on every node, also after a failover, and from a received or an own snapshot (SEED=${seed})`, () => {
-  const random = new SeededRandom(seed);
-  const world = newWorld();
-  const askers = names.map((name) => (args) => plain(world.call(name, args)));
-  for (const definition of [...Object.values(definitions), ...vectorDefinitions("HNSW")])
-    expect(askers[1](definition)).toBe("OK");
-  const restart = (restarted) => {
-    for (const name of restarted) world.machine(name).kill();
-    world.settle();
-  };
-  const events = [
-    () => restart([world.leader.name]),
-    () => {
-      world.run(1000);
-      restart(names);
-      for (const name of names) world.expectCall(name, ["INFO", "raft"], /raft_snapshot_last_idx:[1-9]/);
-    },
-    () => {
-      const { name } = world.running.find((machine) => machine !== world.leader);
-      world.machine(name).kill();
-      world.machine(name).wipe();
+long(test)(
+  `queries equal a scan on every node, also after a failover, and from a received or an own snapshot (SEED=${seed})`,
+  () => {
+    const random = new SeededRandom(seed);
+    const world = newWorld();
+    const askers = names.map((name) => (args) => plain(world.call(name, args)));
+    for (const definition of [...Object.values(definitions), ...vectorDefinitions("HNSW")])
+      expect(askers[1](definition)).toBe("OK");
+    const restart = (restarted) => {
+      for (const name of restarted) world.machine(name).kill();
       world.settle();
-      world.expectCall(name, ["RAFT.CLUSTER", "JOIN", `${world.leader.name}:6379`], /^OK$/);
-      world.run(1000);
-      world.expectCall(name, ["INFO", "raft"], /raft_snapshots_received:1/);
-    },
-  ];
-  let found = 0;
-  let foundVectors = 0;
-  for (let round = 0; round < sized({ quick: 3, long: 30 }); round++) {
-    for (let count = 0; count < sized({ quick: 20, long: 40 }); count++)
-      pick(random, askers)(randomWrite(random, 12));
-    for (let count = 0; count < sized({ quick: 15, long: 30 }); count++)
-      pick(random, askers)(randomVectorWrite(random));
-    events[round % events.length]();
-    // No TTL is left to end between the scan and the queries.
-    world.run(400);
-    foundVectors += expectVectorsAsScan(random, askers);
-    for (const index of ["hash", "json"]) {
-      const documents = scanDocuments(askers[0], index);
-      for (let count = 0; count < 3; count++) found += expectSameAsScan(random, askers, index, documents);
+    };
+    const events = [
+      () => restart([world.leader.name]),
+      () => {
+        world.run(1000);
+        restart(names);
+        for (const name of names) world.expectCall(name, ["INFO", "raft"], /raft_snapshot_last_idx:[1-9]/);
+      },
+      () => {
+        const { name } = world.running.find((machine) => machine !== world.leader);
+        world.machine(name).kill();
+        world.machine(name).wipe();
+        world.settle();
+        world.expectCall(name, ["RAFT.CLUSTER", "JOIN", `${world.leader.name}:6379`], /^OK$/);
+        world.run(1000);
+        world.expectCall(name, ["INFO", "raft"], /raft_snapshots_received:1/);
+      },
+    ];
+    let found = 0;
+    let foundVectors = 0;
+    for (let round = 0; round < sized({ quick: 3, long: 30 }); round++) {
+      for (let count = 0; count < sized({ quick: 20, long: 40 }); count++)
+        pick(random, askers)(randomWrite(random, 12));
+      for (let count = 0; count < sized({ quick: 15, long: 30 }); count++)
+        pick(random, askers)(randomVectorWrite(random));
+      events[round % events.length]();
+      // No TTL is left to end between the scan and the queries.
+      world.run(400);
+      foundVectors += expectVectorsAsScan(random, askers);
+      for (const index of ["hash", "json"]) {
+        const documents = scanDocuments(askers[0], index);
+        for (let count = 0; count < 3; count++) found += expectSameAsScan(random, askers, index, documents);
+      }
     }
-  }
-  expect(found).toBeGreaterThan(20);
-  expect(foundVectors).toBeGreaterThan(5);
-});
+    expect(found).toBeGreaterThan(20);
+    expect(foundVectors).toBeGreaterThan(5);
+  },
+);
 
 test("a query waits for an index that is being built, and every node builds it unasked", () => {
   const world = newWorld();

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { errors } from "../../../src/resp/errors.ts";
 import { readiness } from "../../../src/web/health.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 
@@ -37,11 +37,13 @@ function writeMs(world) {
   return world.time.nowMs - startMs;
 }
 
-test.each([
-  ["is stopped", (world) => world.machine("n1").process.terminate(), electionTimeoutMs / 2],
-  ["is killed", (world) => world.machine("n1").kill(), 2 * electionTimeoutMs],
-  ["hangs", (world) => world.machine("n1").process.standStill(2000), 4 * electionTimeoutMs],
-])("when the leader %s, the follower that has its data takes over", (_, strike, limitMs) => {
+long(
+  test.each([
+    ["is stopped", (world) => world.machine("n1").process.terminate(), electionTimeoutMs / 2],
+    ["is killed", (world) => world.machine("n1").kill(), 2 * electionTimeoutMs],
+    ["hangs", (world) => world.machine("n1").process.standStill(2000), 4 * electionTimeoutMs],
+  ]),
+)("when the leader %s, the follower that has its data takes over", (_, strike, limitMs) => {
   for (const seed of sized({ quick: [1], long: [1, 2, 3, 4, 5, 6] })) {
     const world = clusterOf(seed);
     const slow = restartSlowly(world);
@@ -54,7 +56,7 @@ test.each([
   }
 });
 
-test("a loading node that alone can win hands over as soon as another has its entries", () => {
+long(test)("a loading node that alone can win hands over as soon as another has its entries", () => {
   const world = clusterOf(1);
   const slow = restartSlowly(world);
   world.network.cut("n1", "n3");
@@ -66,7 +68,7 @@ test("a loading node that alone can win hands over as soon as another has its en
   world.settle();
 });
 
-test("leadership is not transferred to a loading node, and is once it has loaded", () => {
+long(test)("leadership is not transferred to a loading node, and is once it has loaded", () => {
   const world = clusterOf(1);
   const slow = restartSlowly(world);
   const transfer = () => new Talk(world, "n1").ask(`RAFT.TRANSFER_LEADER ${slow.nodeId}`).join();
@@ -118,7 +120,7 @@ test("while its log is read, a node answers logins and PING, and nothing that ne
   expect(talk.ask("GET k")).toEqual(["v"]);
 });
 
-test("a loading node does not answer from pins that it has yet to load", () => {
+long(test)("a loading node does not answer from pins that it has yet to load", () => {
   const world = clusterOf(1);
   const questions = ["CLUSTER PINNEDPREFIXES", "CLUSTER PINNEDDBS", "CLUSTER KEYSLOT q:1"];
   expect(new Talk(world, "n1").ask("CLUSTER PINPREFIX q:", "CLUSTER PINDB 3")).toEqual(["OK", "OK"]);

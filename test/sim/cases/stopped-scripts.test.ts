@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { textOf } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { long } from "../../support/long-tests.ts";
 
 /** Repeating nothing uses up the steps at once. */
 const loop = "while true do local s = (''):rep(1e8) end";
@@ -55,7 +56,7 @@ test("of the calls that are in the log together one runs, and later ones do not 
   world.settle();
 });
 
-test("a read is refused by the node that has run it, until the limit is changed", () => {
+long(test)("a read is refused by the node that has run it, until the limit is changed", () => {
   const world = cluster();
   const call = ["EVAL_RO", loop, "0"];
   const [first, second] = pipeline(world, "n2", [call, call]);

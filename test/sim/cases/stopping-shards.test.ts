@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { Talk } from "./talk.ts";
 import { ThreeShards } from "./three-shards.ts";
+import { long } from "../../support/long-tests.ts";
 
 const jobCount = 200;
 const clientCount = 100;
@@ -51,17 +52,20 @@ function expectEachJobOnce(clients, admin) {
 
 for (const settings of [{ "follower-mode": "standalone" }, { standalone: "yes" }])
   for (const [name, take] of Object.entries(takes))
-    test(`no job is lost, and the exit is not delayed: ${name}, with the option ${Object.keys(settings)}`, () => {
-      const { clients, machines, world } = contended(settings, take);
-      const signalMs = world.time.nowMs;
-      world.runUntil("the exits", () => machines.every(({ isRunning }) => !isRunning));
-      const exitMs = world.time.nowMs - signalMs;
-      for (const machine of machines) machine.start();
-      world.run(10_000);
-      expectEachJobOnce(clients, new Talk(world, machines[1].name));
-      // The attempts under way take a few syncs. The waiting transactions would take hundreds.
-      expect(exitMs).toBeLessThan(20 * syncMs);
-    });
+    long(test)(
+      `no job is lost, and the exit is not delayed: ${name}, with the option ${Object.keys(settings)}`,
+      () => {
+        const { clients, machines, world } = contended(settings, take);
+        const signalMs = world.time.nowMs;
+        world.runUntil("the exits", () => machines.every(({ isRunning }) => !isRunning));
+        const exitMs = world.time.nowMs - signalMs;
+        for (const machine of machines) machine.start();
+        world.run(10_000);
+        expectEachJobOnce(clients, new Talk(world, machines[1].name));
+        // The attempts under way take a few syncs. The waiting transactions would take hundreds.
+        expect(exitMs).toBeLessThan(20 * syncMs);
+      },
+    );
 
 test("after SHUTDOWN ABORT, transactions run again, and CLIENT UNBLOCK gives its error", () => {
   const { admin, clients, machines, world } = contended({ standalone: "yes" }, takes.BRPOP);

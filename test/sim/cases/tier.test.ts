@@ -7,6 +7,7 @@ import { dataPath } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 import { ThreeShards } from "./three-shards.ts";
+import { long } from "../../support/long-tests.ts";
 
 const tierPath = `${dataPath}/node/tier`;
 const valueOf = (at) => String(at).padEnd(300, "x");
@@ -130,7 +131,7 @@ test("an index is built, and documents are returned, without making values hot",
   expect(statusOf(world, "n1")).toMatchObject({ misses: 0, reads: 0 });
 });
 
-test("small and large keys migrate between tiers, and the target stays within its budget", () => {
+long(test)("small and large keys migrate between tiers, and the target stays within its budget", () => {
   const shards = new ThreeShards();
   const { world } = shards;
   for (const { process } of world.running) process.run(() => process.config.set(["tier-memory", "8kb"]));
@@ -149,7 +150,7 @@ test("small and large keys migrate between tiers, and the target stays within it
 
 const numbers = (count, from = 0) => Array.from({ length: count }, (_, at) => from + at);
 
-test("the pages that commands name are prefetched, and those of a consumer are read ahead", () => {
+long(test)("the pages that commands name are prefetched, and those of a consumer are read ahead", () => {
   const world = newWorld({ settingsOf: () => ({ "tier-memory": "2mb" }) });
   const talk = new Talk(world, "n1");
   talk.ask("XGROUP CREATE stream g 0 MKSTREAM");

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { crossShardErrors, scriptNeedsKeyMark } from "../../../src/resp/cross-shard-errors.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
+import { long } from "../../support/long-tests.ts";
 
 const release =
   "if redis.call('GET', ARGV[1]) == ARGV[2] then return redis.call('DEL', ARGV[1]) end return 0";
@@ -10,7 +11,7 @@ const keys = ["{a}lock", "{b}lock", "{c}lock", '"{b}\\r\\n\\x00\\xff\\" in datab
 const append = (text) => `EVAL "return redis.call('APPEND', ARGV[1], ARGV[2])" 0 {b}text ${text}`;
 const newWorld = () => new StandaloneWorld([3, 1, 1]);
 
-test("a lock release that takes its key from ARGV works on any node, for any key, in any form", () => {
+long(test)("a lock release that takes its key from ARGV works on any node, for any key, in any form", () => {
   const world = newWorld();
   const [sha] = world.connect("bn1").ask(`SCRIPT LOAD "${release}"`);
   const library = `#!lua name=locks\\nredis.register_function('release', function(KEYS, ARGV) ${release} end)`;

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { levelSettingOf } from "../../../src/shard-state/remote-levels.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
+import { long } from "../../support/long-tests.ts";
 
 const newWorld = () => new StandaloneWorld([1, 1, 1]);
 const script = (body, ...keys) => `EVAL "${body.replaceAll(/\s+/g, " ")}" ${keys.length} ${keys.join(" ")}`;
@@ -43,7 +44,7 @@ const each = (step) =>
     `local sum = 0 for i = 1, 10000 do local key = '{' .. ({'a', 'b', 'c'})[i % 3 + 1] .. '}' .. i ${step} end return sum`,
   );
 
-test("10,000 undeclared keys take a few rounds", () => {
+long(test)("10,000 undeclared keys take a few rounds", () => {
   const world = newWorld();
   const talk = world.connect("an1");
   expect(talk.ask(each("redis.call('SET', key, i)"), each("sum = sum + redis.call('GET', key)"))).toEqual([

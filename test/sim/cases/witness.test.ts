@@ -12,6 +12,7 @@ import { VirtualWorld } from "../world/virtual-world.ts";
 import { checkpointSettings, overwrite, save } from "./checkpoint-world.ts";
 import { corruptReply, flipMarks, mark } from "./corruption-world.ts";
 import { Talk } from "./talk.ts";
+import { long } from "../../support/long-tests.ts";
 
 const ask = (world, name, ...lines) => new Talk(world, name).ask(...lines);
 
@@ -24,11 +25,13 @@ function witnessWorld(options = {}) {
   return world;
 }
 
-test.each([
-  ["a leader that loses its disk", runWitnessSeed, 37, "witness-backlog-wipe"],
-  ["a restored disk", runWitnessMachineSeed, 5, "restored-disk"],
-  ["a partitioned voter that is replaced", runReplacementSeed, 2, "replace-partitioned"],
-])("a history with a witness and %s holds", async (_, run, seed, fault) => {
+long(
+  test.each([
+    ["a leader that loses its disk", runWitnessSeed, 37, "witness-backlog-wipe"],
+    ["a restored disk", runWitnessMachineSeed, 5, "restored-disk"],
+    ["a partitioned voter that is replaced", runReplacementSeed, 2, "replace-partitioned"],
+  ]),
+)("a history with a witness and %s holds", async (_, run, seed, fault) => {
   const { failure, faults } = await run(seed);
   expect(failure).toBeNull();
   expect(faults[fault], `${fault} strikes; if not, choose another seed`).toBeGreaterThan(0);

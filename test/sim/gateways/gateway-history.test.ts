@@ -2,8 +2,9 @@
 
 import { expect, test } from "bun:test";
 import { runGatewaySeed } from "./gateway-history.ts";
+import { long } from "../../support/long-tests.ts";
 
-test.each([6, 12, 15, 4])("the clients of gateways notice no fault of a server, seed %d", (seed) => {
+long(test.each([6, 12, 15, 4]))("the clients of gateways notice no fault of a server, seed %d", (seed) => {
   const { failure, faults, workload } = runGatewaySeed(seed);
   expect(failure).toBeNull();
   expect(workload.undecided).toBe(0);

@@ -14,7 +14,7 @@ import { testHistories } from "../histories.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
 import { broken, brokenByWrite, formed, memberOn, violationIn } from "./tampering.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 
 const hardStatePath = "/data/node/hard-state";
 const segmentPath = "/data/node/log/0000000000000001.segment";
@@ -381,7 +381,7 @@ testHistories(
   (seed) => underFaults(seed, true, seed % 2 === 0).counts,
 );
 
-test("who watches a world changes nothing in it", () => {
+long(test)("who watches a world changes nothing in it", () => {
   const seed = new SeededRandom(5).uint32();
   expect(underFaults(seed, true, true).world.trace.hash).toBe(
     underFaults(seed, false, true).world.trace.hash,

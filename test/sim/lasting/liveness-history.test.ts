@@ -2,8 +2,9 @@
 
 import { expect, test } from "bun:test";
 import { runLivenessSeed } from "./liveness-history.ts";
+import { long } from "../../support/long-tests.ts";
 
-test.each([8, 13])("commands are answered while the faults last, seed %d", async (seed) => {
+long(test.each([8, 13]))("commands are answered while the faults last, seed %d", async (seed) => {
   const { failure, faults, workload } = await runLivenessSeed(seed);
   expect(failure).toBeNull();
   expect(workload.acknowledged).toBeGreaterThan(100);

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { messageOf } from "../../../src/base/message-of.ts";
 import { runTakeoverSeed } from "./takeover-history.ts";
+import { long } from "../../support/long-tests.ts";
 
 const only = process.env["SEED"];
 const count = Number(process.env["SEEDS"] ?? 0);
@@ -11,7 +12,7 @@ const gateSeeds = [6, 8];
 const sweep = count > 0 ? Array.from({ length: count }, (_, at) => at + 1) : gateSeeds;
 const seeds = only === undefined ? sweep : [Number(only)];
 
-test("after a takeover every slot has one owner, and the old shard serves nothing", async () => {
+long(test)("after a takeover every slot has one owner, and the old shard serves nothing", async () => {
   const seen = new Set<string>();
   for (const seed of seeds) {
     const counts = await runTakeoverSeed(seed).catch((error: unknown) => {

@@ -9,7 +9,7 @@ import { JsonValue } from "../../../src/values/json/json-value.ts";
 import { parseJson } from "../../../src/values/json/parse.ts";
 import { collectValues, selectValues } from "../../../src/values/json/path-selection.ts";
 import { parsePath } from "../../../src/values/json/path-syntax.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { randomDocument, randomPath } from "./random-json.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
@@ -57,7 +57,7 @@ test.each([
   `$[?${"(".repeat(99)}@${")".repeat(99)}]`,
 ])("%s is refused", (path) => expect(() => parsePath(path)).toThrow(/^ERR JSONPath/));
 
-test("a path that multiplies its matches is stopped", () => {
+long(test)("a path that multiplies its matches is stopped", () => {
   const nested = `${"[".repeat(100)}${"]".repeat(100)}`;
   expect(() => selected("$..*..*..*..*..*..*", nested)).toThrow(/selects the same values too often/);
   expect(() => selected("$..[?(@..[?(@..[?(@..[?(@..[?(@..x)])])])])]", nested)).toThrow(

@@ -8,7 +8,7 @@ import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { CommandHarness } from "../../commands/harness.ts";
 import { largeValueCall, largeValueTypes } from "../../support/large-value-calls.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { addMemoryTier } from "../../support/memory-tier.ts";
 import { strayPageCount } from "../../support/page-audit.ts";
 import { withTinyPages } from "../../support/tiny-pages.ts";
@@ -92,12 +92,12 @@ function runBackground(keyspace, { disk, files, tier }, budgetBytes) {
 }
 
 describe.each(largeValueTypes)(`a value of type %s (SEED=${seed})`, (type) => {
-  test("and its forks change as full copies do", () => {
+  long(test)("and its forks change as full copies do", () => {
     compare(type, null);
     withTinyPages(() => compare(type, null));
   });
 
-  test("does so with a tier, which is empty when the keys are gone", () =>
+  long(test)("does so with a tier, which is empty when the keys are gone", () =>
     withTinyPages(() => {
       const { forking, parts } = compare(type, [1, 1, 5000, 50_000, Infinity]);
       const { keyspace } = forking;
@@ -106,7 +106,8 @@ describe.each(largeValueTypes)(`a value of type %s (SEED=${seed})`, (type) => {
       forking.runArgs(["FLUSHALL"]);
       while (keyspace.defragment() || parts.tier.step());
       expect([parts.tier.pages.pageCount, parts.tier.pages.hotBytes, parts.files.count]).toEqual([0, 0, 0]);
-    }));
+    }),
+  );
 });
 
 test("a fork that is not freed is found", () => {

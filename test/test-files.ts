@@ -1,0 +1,80 @@
+// Which test files each stage of `npm test` and of `npm run test:proofs` has. The paths begin with `./`, as `bun test` needs them.
+
+import { Glob } from "bun";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+const root = join(import.meta.dir, "..");
+
+/** The folders of the tests that run whole nodes in the runner, under virtual time. */
+const simulatedFolders = "{sim,jepsen,hostile,raft}";
+
+/** The scenarios of `npm test`: what nearly every user does with the executable. CI runs the others. */
+const commonScenarios = [
+  "docs",
+  "cluster/{tour,startup,failover,membership,tokens,backup,snapshot,subcommands,upgrade}",
+  "clients/{clients,proxy,pubsub,scripts,transactions,waiting,standalone,users,sentinel,reply-order}",
+  "clients/{info,interleaved,messages,protocol-errors,sessions}.oracle",
+  "cross-shard/differential",
+  "data/{differential,expiry,following}",
+  "faults/{nemesis,disk-full}",
+  "gateway/{differential,failover}",
+  "http/protocol",
+  "operators/{cli,help,metrics}",
+  "unattended/witness",
+];
+
+/** The scenarios that take longest start first, so that a stage does not end with one file running and a core idle. */
+const slowScenarios = [
+  "docs",
+  "archive/{accident,disaster}",
+  "clients/{applications,standalone,cluster-clients,interleaved.oracle}",
+  "cluster/{deployment,failover,platforms,processes,release,shards,startup,upgrade*,token*}",
+  "cross-shard/{change-feed,differential,keyless,recovery,resharding,search,whole-scripts}",
+  "data/{checkpoints,following-servers,large-documents,redis-data,tier*}",
+  "faults/{names,nemesis,tls-input}",
+  "gateway/{differential,failover}",
+  "guide/guide",
+  "operators/{cluster-disabled,console,procedures}",
+];
+
+const simulated = filesAt(`${simulatedFolders}/**/*`);
+/** Their busy nodes must keep their leader, so they have the machine to themselves. */
+const timed = filesAt("integration/timed/*");
+/** The others have election timeouts that are shorter than a slow sync, and their files in memory. */
+const timedOnDisk = filesAt("integration/timed/fairness");
+const scenarios = without(filesAt("integration/**/*"), timed);
+const common = scenariosAt(commonScenarios);
+
+export const testFiles = {
+  unit: without(filesAt("**/*"), [...simulated, ...scenarios, ...timed, ...filesAt("bench/timed/**/*")]),
+  simulated,
+  scenarios,
+  commonScenarios: common,
+  otherScenarios: without(scenarios, common),
+  slowScenarios: scenariosAt(slowScenarios),
+  timedInMemory: without(timed, timedOnDisk),
+  timedOnDisk,
+} as const;
+
+/** Those of `files` that may define long tests. */
+export function withLongTests(files: readonly string[]): string[] {
+  return files.filter((file) =>
+    /^import .*\blong\b.*long-tests\.ts/m.test(readFileSync(join(root, file), "utf8")),
+  );
+}
+
+function scenariosAt(patterns: readonly string[]): string[] {
+  return patterns.flatMap((pattern) => filesAt(`integration/${pattern}`));
+}
+
+function filesAt(pattern: string): string[] {
+  const glob = new Glob(`test/${pattern}.test.ts`);
+  const files = Array.from(glob.scanSync(root), (file) => `./${file}`);
+  if (files.length === 0) throw new Error(`no test file matches ${pattern}`);
+  return files.toSorted();
+}
+
+function without(files: readonly string[], others: readonly string[]): string[] {
+  return files.filter((file) => !others.includes(file));
+}

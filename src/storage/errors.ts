@@ -112,8 +112,8 @@ export const checkpointAdvice =
 
 /** The way out that every damage shares; the other members still hold what this node lost. */
 export const rejoinAdvice =
-  "The other nodes still have the data: remove this node from the cluster (RAFT.NODE REMOVE), move its directory away " +
-  "and join again with an empty one.";
+  "If the cluster has other nodes, they still have the data: remove this node from the cluster (RAFT.NODE REMOVE), move its directory away " +
+  "and join again with an empty one. Otherwise restore a backup.";
 
 /** An entry that this node had acknowledged cannot be read back. */
 export class LogDamagedError extends StorageError {

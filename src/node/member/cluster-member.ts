@@ -563,7 +563,7 @@ export class ClusterMember {
     const { members } = this.raft.membership;
     if (members !== this.#members) {
       this.#members = members;
-      this.#sendsToWitnesses = this.witness === null && members.some(({ isWitness }) => isWitness);
+      this.#sendsToWitnesses = this.witness === null && members.some((member) => member.isWitness);
       const problem = roleProblem(this.#options, members);
       if (problem !== null) return this.#options.events.failed(problem);
       // First, as the hello of each link says where this node is.

@@ -259,10 +259,9 @@ export function keyspaceStatusOf(
     hits: keyspace?.counters.hits ?? 0,
     misses: keyspace?.counters.misses ?? 0,
     scripts: scriptStatusOf(keyspace?.definitions ?? null),
-    prefixes: (keyspace?.counters.prefixes.unpinned(keyspace.pins) ?? []).map(({ lastMs, ...counts }) => ({
-      ...counts,
-      agoMs: Math.max(0, nowMs - lastMs),
-    })),
+    prefixes: (keyspace?.counters.prefixes.unpinned(keyspace.pins) ?? []).map(({ lastMs, ...counts }) =>
+      Object.assign(counts, { agoMs: Math.max(0, nowMs - lastMs) }),
+    ),
     search: keyspace === null ? null : searchStatusOf(keyspace),
     tier,
   };

@@ -195,6 +195,7 @@ function ownProblemsIn(fields: NodeReport["fields"]): string | null {
   if (fields.get("raft_disk_full") === "yes") texts.push("has a full disk");
   else if (fields.get("raft_disk_refuses_growth") === "yes")
     texts.push("refuses new data for lack of disk space");
+  else if (fields.get("raft_disk_nearly_full") === "yes") texts.push("has a nearly full disk");
   if (fields.get("raft_memory_refuses_growth") === "yes") texts.push("refuses new data for lack of memory");
   if (Number(fields.get("tier_corrupt_keys")) > 0) texts.push("has corrupt values");
   return texts.length === 0 ? null : `${texts.join(", and ")}: see vlot doctor`;

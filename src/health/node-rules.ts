@@ -109,8 +109,8 @@ function growthRefused(subject: Subject): Finding | null {
       // Manual: `is nearly full: the rest is needed` The node has [no space for more data](memory.md#a-full-disk). It is `DOWN` while the leader refuses them.
       severity: refuses ? "down" : "risk",
       text: `The disk of ${node.address} is nearly full: the rest is needed for its log and its next snapshot. ${consequence}`,
-      advice: `Delete keys, or free ${spaceToFree(subject)} on that node; writes resume automatically. A disk needs a little more than twice the size of a snapshot. The console lists the largest keys.`,
-      command: `${cliFor(node)} INFO keyspace`,
+      advice: `Delete keys, or free ${spaceToFree(subject)} on that node; writes resume automatically. The node needs a little more than twice the size of a snapshot, so check first whether other files fill the disk. The console lists the largest keys.`,
+      command: "df -h",
     };
   if (!refuses) return null;
   return {

@@ -10,6 +10,7 @@ test("a full disk and corrupt values make the status fail", () => {
   expect(isHealthy(statusWith({ tier_corrupt_keys: "0" }))).toBe(true);
   for (const [field, value, text] of [
     ["raft_disk_full", "yes", "has a full disk"],
+    ["raft_disk_nearly_full", "yes", "has a nearly full disk"],
     ["raft_disk_refuses_growth", "yes", "refuses new data for lack of disk space"],
     ["raft_memory_refuses_growth", "yes", "refuses new data for lack of memory"],
     ["tier_corrupt_keys", "1", "has corrupt values"],

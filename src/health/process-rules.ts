@@ -15,10 +15,16 @@ export interface AbsentNode {
   readonly peer: string;
 }
 
-/** `nodes` are the members of all shards. slot-rules.ts reports a shard that no machine has. */
+/**
+ * `nodes` are the members of all shards. slot-rules.ts reports a shard that no machine has. The nodes of one machine may announce different
+ * hosts, such as a name and an IP address, so a result may still be a member: see `isMemberOf`.
+ */
 export function absentNodes(nodes: readonly NodeView[]): readonly AbsentNode[] {
   const listed = new Set(nodes.map(({ address }) => address));
   const hosted = nodes.filter(({ processes }) => (processes ?? 1) > 1);
+  const silent = nodes.flatMap(({ address, problem }) =>
+    problem === null ? [] : (parseAddress(address, null) ?? []),
+  );
   // The leader of each shard comes first.
   const peers = new Map(hosted.toReversed().map(({ address, processOffset }) => [processOffset, address]));
   const absent = hosted.flatMap(({ address: sibling, processes, processOffset }) => {
@@ -26,10 +32,24 @@ export function absentNodes(nodes: readonly NodeView[]): readonly AbsentNode[] {
     return [...peers].flatMap(([offset, peer]): readonly AbsentNode[] => {
       if (own === null || offset >= processes!) return [];
       const address = { host: own.host, port: own.port - processOffset + offset };
-      return listed.has(formatAddress(address)) ? [] : [{ address, sibling, peer }];
+      // A member that does not answer has a finding of its own. Unless it has a sibling at its own host, it may be on this machine.
+      const mayBeSilent = silent.some(
+        ({ host, port }) => port === address.port && !listed.has(formatAddress({ host, port: own.port })),
+      );
+      return mayBeSilent || listed.has(formatAddress(address)) ? [] : [{ address, sibling, peer }];
     });
   });
   return [...new Map(absent.map((node) => [formatAddress(node.address), node])).values()];
+}
+
+/** Whether the node whose INFO has these fields is one of the shard's members, under whatever address. */
+export function isMemberOf(
+  shard: { readonly id: string; readonly nodes: readonly NodeView[] },
+  field: (name: string) => string,
+): boolean {
+  return (
+    shard.id === field("raft_dbid") && shard.nodes.some(({ id }) => String(id) === field("raft_node_id"))
+  );
 }
 
 /** `field` returns a field of the absent node's INFO, or "". */

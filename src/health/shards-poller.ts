@@ -21,7 +21,7 @@ import { differentPasswordNeeds, differentShardOptions } from "./option-rules.ts
 import { addressesOf } from "./phrases.ts";
 import { unpinnedPrefixes } from "./prefix-rules.ts";
 import { textOf } from "./reply-values.ts";
-import { type AbsentNode, absentNodeFinding, absentNodes } from "./process-rules.ts";
+import { type AbsentNode, absentNodeFinding, absentNodes, isMemberOf } from "./process-rules.ts";
 import {
   contestedSlots,
   missingShards,
@@ -128,7 +128,7 @@ export class ShardsPoller {
       ...vacantSlots(ordered),
       ...(await this.#contested(ordered, migrations.flat())),
       ...missingShards(nodes, shards.length),
-      ...(await Promise.all(absentNodes(nodes).map((node) => this.#explainAbsence(node)))),
+      ...(await Promise.all(absentNodes(nodes).map((node) => this.#explainAbsence(node, shards)))).flat(),
       ...differentArchives(nodes),
       ...differentPasswordNeeds(nodes),
       ...tokenFindings(nodes),
@@ -184,10 +184,11 @@ export class ShardsPoller {
     return own === undefined ? [] : [{ address, slots: own.slots }];
   }
 
-  async #explainAbsence(node: AbsentNode): Promise<Finding> {
+  async #explainAbsence(node: AbsentNode, shards: readonly ShardView[]): Promise<readonly Finding[]> {
     const reply = await this.#options.ask(node.address, ["INFO", "raft_general"]);
     const info = new InfoSections(textOf(reply));
-    return absentNodeFinding(node, (name) => info.get(name));
+    const field = (name: string): string => info.get(name);
+    return shards.some((shard) => isMemberOf(shard, field)) ? [] : [absentNodeFinding(node, field)];
   }
 
   async #pollShard({ id, slots, nodes }: ShardPlace): Promise<ShardView> {

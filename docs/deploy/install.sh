@@ -133,13 +133,54 @@ configuration() {
   cat "$work/options"
 }
 
+variable_of() { # secret
+  echo "VLOT_$(echo "$1" | tr a-z- A-Z_)"
+}
+
 # Moves the secrets from the environment to files. The service gets no variable of this script, so the checks here must not see any.
 take_secrets() {
   for secret in $secrets; do
-    value=$(printenv "VLOT_$(echo "$secret" | tr a-z- A-Z_)" || true)
+    value=$(printenv "$(variable_of "$secret")" || true)
     [ -z "$value" ] || (umask 077 && printf '%s\n' "$value" >"$work/$secret")
   done
   for variable in $(env | sed -n 's/^\(VLOT_[A-Z0-9_]*\)=.*/\1/p'); do unset "$variable"; done
+}
+
+# Checks a new configuration. vlot's messages name temporary files, so they are rewritten to name what the user has given.
+check_configuration() {
+  configuration "$work" >"$work/trial.conf"
+  "$program" "$work/trial.conf" --print-config >/dev/null 2>"$work/messages" && is_valid=yes || is_valid=no
+  folder=$(printf %s "$work" | sed 's/[][\\.*^$|]/\\&/g')
+  place="at $folder/trial.conf:[0-9]*"
+  set --
+  for secret in $secrets; do
+    grep -q "^$secret-file " "$work/options" ||
+      set -- "$@" -e "s|$secret-file $place|$(variable_of "$secret")|g" -e "s|'$folder/$secret'|the value|g"
+  done
+  sed "$@" -e "s|\([a-z0-9.-]*\) $place|--\1|g" -e "s|$folder/trial.conf, line [0-9]*: ||" "$work/messages" >&2
+  [ "$is_valid" = yes ] || fail "vlot refuses the options or secrets; nothing was installed"
+}
+
+# Names the given options and secrets that the existing configuration does not have. Their values are not printed: they may be secret.
+warn_of_unapplied() {
+  for name in $(cut -d ' ' -f 1 "$work/options" | sort -u); do
+    # Of several lines for one option, the last ones count.
+    existing=$(grep "^$name " "$root$conf" | tail -n "$(grep -c "^$name " "$work/options")")
+    [ "$existing" = "$(grep "^$name " "$work/options")" ] ||
+      echo "install.sh: WARNING: --$name was not applied. To change it, edit $root$conf and restart $service." >&2
+  done
+  for secret in $secrets; do
+    file=$root/etc/vlot/$secret
+    [ -e "$work/$secret" ] || continue
+    if ! grep -qxF "$secret-file$(word "$file")" "$root$conf"; then
+      remedy="To use it, write it to $file, add the option $secret-file to $root$conf,"
+    elif [ "$(cat "$file" 2>/dev/null)" != "$(cat "$work/$secret")" ]; then
+      remedy="To change it, edit $file"
+    else
+      continue
+    fi
+    echo "install.sh: WARNING: $(variable_of "$secret") was not applied. $remedy and restart $service." >&2
+  done
 }
 
 start() {
@@ -183,9 +224,9 @@ install_release() {
   if [ -e "$root$conf" ]; then
     install_files "$program"
     echo "kept $root$conf and the secrets; edit them to change an option"
+    warn_of_unapplied
   else
-    configuration "$work" >"$work/trial.conf"
-    "$program" "$work/trial.conf" --print-config >/dev/null || fail "vlot refuses the options or secrets; nothing was installed"
+    check_configuration
     configuration "$root/etc/vlot" >"$work/final.conf"
     install_files "$program"
     for secret in $secrets; do

@@ -38,6 +38,15 @@ export function isEncrypting(): boolean {
   return toNodes !== null && toNodes.token === undefined;
 }
 
+/** What to add to the reason why a connection to a node has failed; "" unless the token may be the cause. A Redis does not answer the handshake. */
+export function tokenAdvice(reason: string): string {
+  if (toNodes?.token === undefined || !/^no TLS|timed out/.test(reason)) return "";
+  return (
+    ". The connection was tried with a cluster's token, and the server may have none or another one. " +
+    "For a Redis, a gateway or a cluster without a token, add --token '' before the command, which connects without encryption"
+  );
+}
+
 /**
  * Sets up TLS for connections to nodes as the flags say, and for the source of an import if `isSourceEncrypted`. A file that no flag names is
  * taken from a node's environment variables, such as VLOT_TLS_CERT_FILE. Throws ConfigError.

@@ -10,6 +10,7 @@ import { databaseCount } from "../../keyspace/database-count.ts";
 import type { NoReply } from "../../node/requests/resp-client.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { connectionUsage, nodeTarget } from "../connection-flags.ts";
+import { tokenAdvice } from "../encryption.ts";
 import { numberFlag, printUsage } from "../flags.ts";
 import { redisAddress } from "../import/redis-address.ts";
 import { cliArguments } from "./cli-arguments.ts";
@@ -155,6 +156,6 @@ function replyCountOf([name = "", ...rest]: Args): number {
 }
 
 function problemOf(args: Args, { kind, reason }: NoReply): string {
-  if (kind === "unreachable") return `${textOf(reason)}; the command was not sent`;
+  if (kind === "unreachable") return `${textOf(reason)}; the command was not sent${tokenAdvice(reason)}`;
   return replyCountOf(args) === Infinity ? reason : `${reason}; the command may have been executed`;
 }

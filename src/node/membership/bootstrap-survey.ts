@@ -40,6 +40,7 @@ const samplesAtOnce = 24;
 const largeSampleCount = 240;
 const answeredShareMin = 0.7;
 const knownMax = 128;
+const shownFailuresMax = 3;
 
 /** One for each search for a cluster. */
 export class BootstrapSurvey {
@@ -50,6 +51,8 @@ export class BootstrapSurvey {
   readonly #indirect = new Map<string, Set<string>>();
   /** The last failure that was logged for each address. */
   readonly #failures = new Map<string, string>();
+  /** Why addresses could not be asked since the last `run` began. */
+  readonly #roundFailures = new Map<string, string>();
   /** Addresses and nonces of the nodes that have answered in the last round. Only these are passed on, so that a dead node is forgotten. */
   #present: readonly string[] = [];
   #names: readonly SharedName[] = [];
@@ -60,9 +63,18 @@ export class BootstrapSurvey {
     this.#options = options;
   }
 
+  /** The different failures of this round, each as a clause that begins with a semicolon. */
+  get failuresText(): string {
+    return [...Map.groupBy([...this.#roundFailures.keys()].sort(), (each) => this.#roundFailures.get(each))]
+      .slice(0, shownFailuresMax)
+      .map(([failure, addresses]) => `; cannot ask ${addresses.join(", ")}: ${failure}`)
+      .join("");
+  }
+
   /** Asks every address once. */
   run(done: (found: readonly SeenNode[]) => void): void {
     const { addresses, config, network } = this.#options;
+    this.#roundFailures.clear();
     findSharedNames(network, addresses, callTimeoutMsOf(config), (names) => {
       this.#names = names;
       const listed = [...addresses, ...addressesOf(names)];
@@ -229,6 +241,7 @@ export class BootstrapSurvey {
     const failure = answer.kind === "reply" ? error : answer.reason;
     if (failure !== "" && failure !== this.#failures.get(address))
       this.#options.logger.notice(`Cannot ask ${address} whether it is in a cluster: ${failure}`);
+    if (failure !== "") this.#roundFailures.set(address, failure);
     // A balancer with one dead node behind it would fail and succeed in turns.
     if (failure !== "" || !this.#indirect.has(address)) this.#failures.set(address, failure);
   }

@@ -58,6 +58,7 @@ export class Bootstrap {
   #stopped = false;
   #lastNotice = "";
   #lastWarning = "";
+  #lastFailures = "";
   readonly survey: BootstrapSurvey;
 
   constructor(options: BootstrapOptions) {
@@ -75,7 +76,7 @@ export class Bootstrap {
 
   /** Why no cluster has been formed in the last round. */
   get waitReason(): string {
-    return this.#lastNotice;
+    return this.#lastNotice + this.#lastFailures;
   }
 
   /** This node has become a member, or goes down. */
@@ -233,6 +234,7 @@ export class Bootstrap {
   #wait(notice: string): void {
     if (notice !== this.#lastNotice) this.#options.logger.notice(`Waiting to form a cluster: ${notice}`);
     this.#lastNotice = notice;
+    this.#lastFailures = this.survey.failuresText;
     this.#again();
   }
 

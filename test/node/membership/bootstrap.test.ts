@@ -101,6 +101,20 @@ describe("Bootstrap", () => {
     expect([looking.events.includes("founds"), looking.promisesAsked]).toEqual([false, []]);
   });
 
+  test("says why it cannot ask a node, until that node answers", () => {
+    const looking = new Looking("n1:6379", 4, ["n2", "n3"]);
+    let answer = "-WRONGPASS wrong\r\n";
+    looking.world.listen("n2", () => answer);
+    looking.world.listen("n3", () => answer);
+    looking.world.run(1000);
+    expect(looking.bootstrap.waitReason).toBe(
+      "1 of 4 expected nodes are reachable; cannot ask n2:6379, n3:6379: WRONGPASS wrong",
+    );
+    answer = stateReply({ ...looking.state, address: "n2:6379", nonce: "other" });
+    looking.world.run(1000);
+    expect(looking.bootstrap.waitReason).toBe("2 of 4 expected nodes are reachable");
+  });
+
   test("names the node that it waits for, and does not take two addresses of one node for a conflict", () => {
     const looking = new Looking("n2:6379", 2, ["n1", "alias", "n2"]);
     looking.node("n1");

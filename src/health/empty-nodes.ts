@@ -38,8 +38,9 @@ export function withoutCluster(node: NewNode | undefined): Finding {
       // Manual: `It waits to join one` The node does not reach the nodes of `join`, or they refuse it.
       severity: "down",
       text: `${text} It waits to join one: ${node.joinStatus}`,
-      advice:
-        "Do not bootstrap it. Check that the nodes in its --join run and can be reached, and run vlot doctor on one of them. If it has lost its data, start it on its old directory if that still exists.",
+      advice: node.joinStatus.includes("cluster-token")
+        ? "Do not bootstrap it. All nodes need the same cluster-token: correct it where it differs (install.sh writes it to /etc/vlot/cluster-token), and restart those nodes."
+        : "Do not bootstrap it. Check that the nodes in its --join run and can be reached, and run vlot doctor on one of them. If it has lost its data, start it on its old directory if that still exists.",
       command: "",
     };
   if (node?.isWitness === true)

@@ -44,3 +44,10 @@ test("a node that looks for a cluster, or is a witness, is not to be bootstrappe
     expect.stringMatching(/A witness cannot bootstrap.* \| $/),
   ]);
 });
+
+test("a node that waits because of another token is told to correct the token", async () => {
+  const raft_join_status = "cannot ask m3:6379: no TLS: the remote end has another cluster-token";
+  expect(await findingsOf([reporting(empty, { raft_join_status })])).toEqual([
+    expect.stringMatching(/cannot ask m3:6379.*All nodes need the same cluster-token/),
+  ]);
+});

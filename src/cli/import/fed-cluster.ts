@@ -198,7 +198,9 @@ export class FedCluster {
 
   #failure(problem: string): FollowError {
     if (problem.startsWith("NOFOLLOW "))
-      return new TakenOverError("another vlot import has taken over, or the cluster was promoted");
+      return new TakenOverError(
+        "a later vlot import, such as one with --promote, has replaced this one; its output says whether the cluster was promoted",
+      );
     const meaning = advice.find(([code]) => problem.startsWith(code))?.[1] ?? problem;
     return new FollowError(`${formatAddress(this.address)}: ${meaning}`);
   }

@@ -62,7 +62,7 @@ test("FedCluster ends when another import takes over, or a command fails", async
   await late.begin();
   data.run("RAFT.FOLLOW BEGIN other");
   await late.run("p3", increments);
-  await expect(late.settle()).rejects.toThrow("another vlot import has taken over");
+  await expect(late.settle()).rejects.toThrow(/a later vlot import.* has replaced this one/);
 });
 
 test("FedCluster says what is wrong with a cluster that cannot follow", async () => {

@@ -507,8 +507,11 @@ export class Transport {
 
   #outgoingFrame(id: NodeId, channel: Channel, frame: Frame): string | null {
     if (frame.type === frameType.alive) return checkAlive(frame);
-    const link = channel === "control" && reportFrames.includes(frame.type) && this.#peer(id)?.control.link;
-    if (link instanceof Link) return this.reports.frame(id, link, frame);
+    if (channel === "control" && reportFrames.includes(frame.type)) {
+      // A link that is closing still delivers frames until the end of the turn.
+      const link = this.#peer(id)?.control.link ?? null;
+      return link === null ? null : this.reports.frame(id, link, frame);
+    }
     if (!allowedFrames.outgoing[channel].includes(frame.type)) return misplaced(frame, channel);
     if (frame.type === frameType.proxyResponses) return this.#proxyResponses(id, frame);
     if (frame.type === frameType.readIndexAnswer) return this.#readIndexAnswered(id, frame);

@@ -3,6 +3,7 @@ import { encodeFrame, frameType } from "../../src/peer/frame.ts";
 import { refusals } from "../../src/peer/hello.ts";
 import type { Hello } from "../../src/peer/hello.ts";
 import { encodeMessage } from "../../src/peer/message-codec.ts";
+import { encodeReportQuestion } from "../../src/peer/report-codec.ts";
 import { FakeEnd } from "./fake-network.ts";
 import { appendEntries, appendEntriesResponse, heartbeat } from "./messages.ts";
 import { TestWorld, clusterId, proxyRequest, quiet } from "./test-world.ts";
@@ -485,4 +486,17 @@ test("stop() closes all links, sets no timer more and calls nobody", () => {
   expect(a.listener.events).toEqual([]);
   expect(b.listener.events).toEqual([]);
   expect(world.clock.pendingTimers).toBe(0);
+});
+
+test("a report question on a control link that is closing is not taken for a misplaced frame", () => {
+  const { a } = world.pair();
+  const fields = encodeReportQuestion({ askedMs: 1, index: 1, term: 1, wantsConfirmation: false });
+  a.transport.reopenLinks("a new hello");
+  world
+    .connectionOf("control")
+    .handlers!.data(Buffer.concat(encodeFrame(frameType.reportQuestion, fields, [])));
+  world.clock.advance(1);
+  expect(a.logger.notices.filter((line) => line.includes("control"))).toEqual([
+    expect.stringContaining("a new hello"),
+  ]);
 });

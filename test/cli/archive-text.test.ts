@@ -3,6 +3,8 @@
 import { expect, test } from "bun:test";
 import { commandsIn, escapedBytes, isMatch } from "../../src/cli/archive/logged-commands.ts";
 import { parseMoment } from "../../src/cli/archive/moment.ts";
+import { targetOf } from "../../src/cli/archive/point-in-time.ts";
+import type { Target } from "../../src/cli/archive/restore-plan.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { openingWriter } from "../../src/shard-entries/cross-shard/messages.ts";
 import { nobody } from "../../src/engine/call.ts";
@@ -108,4 +110,12 @@ test("isMatch() finds a key in any position, and commands that empty a database"
 test("isMatch() finds the command that deletes the documents of an index", () => {
   const commands = listed(["FT.DROPINDEX", "i", "dd"], ["FT.DROPINDEX", "i"]);
   expect(commands.map((command) => isMatch(command, "k", null))).toEqual([true, false]);
+});
+
+test("--before chooses the state before an index or a time", () => {
+  const before = (text: string): Target => targetOf(new Map([["before", text]]));
+  expect(before("14")).toEqual({ atMs: Infinity, toIndex: 13 });
+  expect(before("1970-01-01T00:00:01Z")).toEqual({ atMs: 999, toIndex: Infinity });
+  expect(() => before("1")).toThrow("--before");
+  expect(() => targetOf(new Map(Object.entries({ before: "14", at: "1 hour ago" })))).toThrow("only one of");
 });

@@ -1,5 +1,6 @@
 // `vlot log`: lists the commands in an archive or in a stopped node's log, so that an operator can find an accident.
 
+import type { Chain } from "../../archive/catalog.ts";
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { promiseOf } from "../../archive/task-promises.ts";
 import { utf8Of } from "../../base/byte-strings.ts";
@@ -16,12 +17,12 @@ import { forEachEntry, type History, isMissing, missingError } from "./history.t
 import { archiveFlags, archiveUsage, historiesIn, selectionFlags, settingsOf } from "./history-source.ts";
 import { commandsIn, escapedBytes, isMatch, type LoggedCommand } from "./logged-commands.ts";
 import { parseMoment } from "./moment.ts";
-import { newestState, timeText } from "./restore-plan.ts";
+import { chainText, newestState, timeText } from "./restore-plan.ts";
 
 const usage = `Usage: vlot log URL|DIRECTORY [--since TIME] [--until TIME] [--from-index N] [--key PATTERN] [--command NAME] [--json]
 
 Lists the logged commands in an archive, or in the directory of a stopped node, oldest first: index, time, database, user and
-arguments. Commands that failed are listed too. Passwords are never shown.
+arguments. Commands that failed are listed too. Passwords are never shown. vlot restore --before takes an index or a time.
 
   --since, --until        a time such as 2026-03-01T14:00:00Z or "10 minutes ago"
   --from-index N          only entries from this log index on
@@ -82,9 +83,11 @@ export async function log(args: readonly string[], env: Environment): Promise<nu
       for (let next = await earliest(readers); next !== null; next = await earliest(readers)) {
         const entry = next.take();
         const shardId = flags.has("json") || readers.length > 1 ? next.history.shardId : null;
-        for (const command of commandsIn(bodyOf(entry.record), commands))
-          if (isMatch(command, keyPattern, names))
-            output += `${(flags.has("json") ? jsonOf : textOf)(entry, command, shardId)}\n`;
+        for (const command of commandsIn(bodyOf(entry.record), commands)) {
+          if (!isMatch(command, keyPattern, names)) continue;
+          output += `${(flags.has("json") ? jsonOf : textOf)(entry, command, shardId)}\n`;
+          next.listed(entry);
+        }
         if (output.length < outputBytes) continue;
         await print(output);
         output = "";
@@ -92,6 +95,7 @@ export async function log(args: readonly string[], env: Environment): Promise<nu
     } finally {
       await print(output);
     }
+    for (const reader of readers) reader.warnOfUnrestorable();
     return readers.some(({ hasMissed }) => hasMissed) ? damagedExitStatus : 0;
   });
 }
@@ -134,6 +138,9 @@ class EntryReader {
   /** A log object in the period is missing. */
   hasMissed = false;
   readonly #period: Period;
+  readonly #chains: readonly Chain[];
+  /** The last listed entry before which no state can be restored; 0 for none. */
+  #unrestorableIndex = 0;
   /** The next entry is the last. */
   #entries: ArchivedEntry[] = [];
   /** The last entry that has been read; null after the end. */
@@ -147,6 +154,7 @@ class EntryReader {
     );
     this.history = history;
     this.#period = period;
+    this.#chains = catalog.chains;
     this.#index = at === -1 ? (logs.at(-1)?.last ?? 0) : (logs[at - 1]?.last ?? logs[at]!.first - 1);
   }
 
@@ -157,6 +165,19 @@ class EntryReader {
 
   take(): ArchivedEntry {
     return this.#entries.pop()!;
+  }
+
+  /** A command of this entry has been printed. */
+  listed({ index }: ArchivedEntry): void {
+    if (!this.#chains.some(({ start, end }) => start.last < index && index <= end.last + 1))
+      this.#unrestorableIndex = index;
+  }
+
+  warnOfUnrestorable(): void {
+    if (this.#unrestorableIndex === 0) return;
+    const states = this.#chains.map(chainText).join(", and ") || "of no time";
+    const text = `the state before index ${this.#unrestorableIndex} cannot be restored: shard ${this.history.shardId} has only the states ${states}`;
+    console.error(printable(`vlot log: ${text}`));
   }
 
   async fill(): Promise<void> {

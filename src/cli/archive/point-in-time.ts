@@ -1,4 +1,4 @@
-// The part of `vlot restore` that reads an archive or a stopped node's directory: `--at`, `--to-index`, and what it tells the operator.
+// The part of `vlot restore` that reads an archive or a stopped node's directory: `--at`, `--to-index`, `--before`, and what it tells the operator.
 
 import { ArchiveError } from "../../archive/archive-error.ts";
 import { promiseOf } from "../../archive/task-promises.ts";
@@ -26,24 +26,35 @@ import {
 } from "./restore-plan.ts";
 import type { CutMode } from "./shard-cuts.ts";
 
-export const targetFlags = ["at", "to-index", "allow-partial"] as const;
+export const targetFlags = ["at", "to-index", "before", "allow-partial"] as const;
 
 /** From `targetFlags`; prints how a time was understood. Throws ConfigError. */
 export function targetOf(flags: ReadonlyMap<string, string>): Target {
-  const at = flags.get("at");
+  const before = flags.get("before");
+  const at = flags.get("at") ?? before;
   const toIndex = flags.get("to-index");
-  if (at !== undefined && toIndex !== undefined) throw usageError("give either --at or --to-index");
+  if (["at", "to-index", "before"].filter((name) => flags.has(name)).length > 1)
+    throw usageError("give only one of --at, --to-index and --before");
+  if (before !== undefined && /^\d+$/.test(before))
+    return { ...newestState, toIndex: numberFlag("before", before, 2, Number.MAX_SAFE_INTEGER) - 1 };
   if (toIndex !== undefined)
     return { ...newestState, toIndex: numberFlag("to-index", toIndex, 1, Number.MAX_SAFE_INTEGER) };
   if (at === undefined) return newestState;
   const nowMs = systemClock.wallMs();
-  const { atMs, echo, isRelative } = parseMoment("at", at, nowMs);
+  const flag = before === undefined ? "at" : "before";
+  const { atMs, echo, isRelative } = parseMoment(flag, at, nowMs);
   if (isRelative && flags.has("shard"))
-    throw usageError(`with --shard, each run needs the same time: give --at ${timeText(atMs)}`, "BAD_VALUE");
+    throw usageError(
+      `with --shard, each run needs the same time: give --${flag} ${timeText(atMs)}`,
+      "BAD_VALUE",
+    );
   if (echo !== null) console.log(`${echo}.`);
   if (atMs > nowMs + clockErrorMsMax)
-    throw usageError(`--at ${timeText(atMs)} is in the future; it is now ${timeText(nowMs)}`, "BAD_VALUE");
-  return { ...newestState, atMs };
+    throw usageError(
+      `--${flag} ${timeText(atMs)} is in the future; it is now ${timeText(nowMs)}`,
+      "BAD_VALUE",
+    );
+  return { ...newestState, atMs: before === undefined ? atMs : atMs - 1 };
 }
 
 const clockErrorMsMax = 60_000;
@@ -73,7 +84,7 @@ export class PointInTime {
     const { histories, target, scratch, progress } = options;
     if (target.toIndex !== Infinity && histories.length > 1) {
       const ids = histories.map(({ shardId }) => shardId).join(", ");
-      const text = `each shard has its own log indexes: use --at, or choose one shard with --from-shard: ${ids}`;
+      const text = `each shard has its own log indexes: use --at or --before with a time, or choose one shard with --from-shard: ${ids}`;
       throw usageError(text);
     }
     this.#options = options;

@@ -41,7 +41,8 @@ SOURCE is an archive (s3://bucket/prefix or file:///path), the directory of a st
 or - for standard input.
 
   --at TIME               the state at a time such as 2026-03-01T14:02:59Z or "10 minutes ago"; by default the newest
-  --to-index N            the state after this log entry; see vlot log
+  --before N|TIME         the state just before a command, by the index or the time that vlot log shows for it
+  --to-index N            the state after this log entry
   --allow-partial         restore each shard as far as its history goes, even if cross-shard transactions then lack a part
   --dry-run               read everything and say what would be restored, but change nothing
   --quiet                 show no progress

@@ -112,8 +112,9 @@ test("isMatch() finds the command that deletes the documents of an index", () =>
   expect(commands.map((command) => isMatch(command, "k", null))).toEqual([true, false]);
 });
 
+const before = (text: string): Target => targetOf(new Map([["before", text]]));
+
 test("--before chooses the state before an index or a time", () => {
-  const before = (text: string): Target => targetOf(new Map([["before", text]]));
   expect(before("14")).toEqual({ atMs: Infinity, toIndex: 13 });
   expect(before("1970-01-01T00:00:01Z")).toEqual({ atMs: 999, toIndex: Infinity });
   expect(() => before("1")).toThrow("--before");

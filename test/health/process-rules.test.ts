@@ -20,6 +20,8 @@ function reply(value: unknown): ReplyValue {
   return typeof value === "number" ? { kind: "integer", value } : { kind: "bulk", text: String(value) };
 }
 
+const shardAt = (port: number): string => String(port).repeat(32);
+
 /** The nodes on port 1 form one shard, and those on port 2 the other. */
 function answerOf(
   nodes: readonly HostedNode[],
@@ -28,11 +30,12 @@ function answerOf(
 ): unknown {
   const membersAt = (port: number): HostedNode[] =>
     nodes.filter((each) => each.port === port && !each.isRemoved);
-  const shardAt = (port: number): string => String(port).repeat(32);
   if (command === "CONFIG") return ["processes", "2", "dir", `/data/shard-${node.port}`];
   if (word === "SHARDS")
     return [1, 2].map((port) => [
-      ...["slots", [8192 * (port - 1), 8192 * port - 1], "nodes"],
+      "slots",
+      [8192 * (port - 1), 8192 * port - 1],
+      "nodes",
       membersAt(port).map(({ host }) => ["id", `${shardAt(port)}00000000`, "port", port, "ip", host]),
     ]);
   if (command !== "INFO") return [];
@@ -79,6 +82,6 @@ test("a removed node is absent, whether it runs or not, and also while another m
   const removed = { ...numbered, isRemoved: true };
   expect(await absentAmong(named, removed, first, second)).toEqual(["m1:2"]);
   expect(await absentAmong(named, { ...removed, reachedAt: [] }, first, second)).toEqual(["m1:2"]);
-  const third = [first, second].map((node) => ({ ...node, host: "m3", reachedAt: ["m3"] }));
+  const third = [1, 2].map((port) => ({ host: "m3", port, reachedAt: ["m3"] }));
   expect(await absentAmong(named, removed, ...third, first, { ...second, reachedAt: [] })).toEqual(["m1:2"]);
 });

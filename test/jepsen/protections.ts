@@ -1,6 +1,6 @@
 // What keeps each finding from coming back, and how to take it out: `bun test/jepsen/prove.ts` takes out one protection
-// after the other and shows that the test which is named after the finding then fails. protections.test.ts keeps the edits
-// fitting the sources.
+// after the other and shows that the test which is named after the finding then fails. They are planted and checked like the
+// simulator's bugs (test/sim/mutants/planting.ts).
 
 import type { Mutant } from "../sim/mutants/mutant.ts";
 import { snapshotProtections } from "./snapshot-protections.ts";

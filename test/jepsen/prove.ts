@@ -2,6 +2,7 @@
 // Ends with status 1 when one does not. A few seconds each, for a bug may let a test hang until its time is up.
 
 import { join } from "node:path";
+import { planting } from "../sim/mutants/planting.ts";
 import { type Protection, protections } from "./protections.ts";
 
 const testFolder = join(import.meta.dir, "..");
@@ -19,12 +20,13 @@ for (const protection of protections) {
 process.exit(unproved === 0 ? 0 : 1);
 
 /** How the test fails without the protection, in one line; null when it does not. */
-function failureWithout({ name, testFile, title }: Protection): string | null {
-  const preload = join(import.meta.dir, "unprotected.ts");
+function failureWithout(protection: Protection): string | null {
+  const { testFile, title } = protection;
+  const { runtimeArguments, environment } = planting(protection);
   const pattern = title.replaceAll(/[^\w ]/g, "\\$&");
   const run = Bun.spawnSync(
-    [process.execPath, "test", "--preload", preload, join(testFolder, testFile), "-t", pattern],
-    { env: { ...process.env, PROTECTION: name }, stdout: "pipe", stderr: "pipe", timeout: limitMs },
+    [process.execPath, "test", ...runtimeArguments, join(testFolder, testFile), "-t", pattern],
+    { env: { ...process.env, ...environment }, stdout: "pipe", stderr: "pipe", timeout: limitMs },
   );
   const output = `${run.stderr.toString()}\n${run.stdout.toString()}`;
   if (run.exitCode === 0 || (run.exitCode !== null && !output.includes("(fail)"))) return null;

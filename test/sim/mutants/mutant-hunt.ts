@@ -7,6 +7,7 @@ import { runSeeds } from "../seed-pool.ts";
 import type { HistoryKind } from "../seed-worker.ts";
 import { mutants } from "./catalogue.ts";
 import type { Mutant } from "./mutant.ts";
+import { planting } from "./planting.ts";
 
 export interface HuntOptions {
   /** Seeds to try for each. */
@@ -24,7 +25,6 @@ interface Catch {
   readonly seconds: number;
 }
 
-const plant = join(import.meta.dir, "plant.ts");
 const noticeLengthMax = 110;
 /** Whether a seed fails without any planted bug, by its histories and its number. */
 const verdicts = new Map<string, Promise<boolean>>();
@@ -70,13 +70,9 @@ async function hunt(mutant: Mutant, seeds: number, jobs: number): Promise<Catch>
 }
 
 /** Seeds that fail without the bug as well prove nothing. */
-async function huntAmong(
-  { name, histories = "cluster" }: Mutant,
-  first: number,
-  last: number,
-  jobs: number,
-): Promise<Catch> {
+async function huntAmong(mutant: Mutant, first: number, last: number, jobs: number): Promise<Catch> {
   const started = performance.now();
+  const { histories = "cluster" } = mutant;
   let from = first;
   let seedsRun = 0;
   for (;;) {
@@ -90,8 +86,7 @@ async function huntAmong(
       stopsAtFailure: true,
       histories,
       traceLinesMax: 0,
-      runtimeArguments: ["--preload", plant],
-      environment: { MUTANT: name },
+      ...planting(mutant),
       done: (result) => {
         seedsRun++;
         next = Math.max(next, result.seed + 1);
@@ -109,16 +104,17 @@ async function huntAmong(
 }
 
 /** These histories never fail without the bug: a test of their own sees to that. */
-async function huntByScript({ name, isAboutLeases }: Mutant, seeds: number): Promise<Catch> {
+async function huntByScript(mutant: Mutant, seeds: number): Promise<Catch> {
+  const { name, isAboutLeases } = mutant;
+  const { runtimeArguments, environment } = planting(mutant);
   const started = performance.now();
   const command = [
     process.execPath,
-    "--preload",
-    plant,
+    ...runtimeArguments,
     join(import.meta.dir, isAboutLeases === true ? "lease-hunt.ts" : "takeover-hunt.ts"),
     String(seeds),
   ];
-  const child = Bun.spawn(command, { env: { ...process.env, MUTANT: name } });
+  const child = Bun.spawn(command, { env: { ...process.env, ...environment } });
   const [stdout, exitCode] = await Promise.all([child.stdout.text(), child.exited]);
   if (exitCode !== 0) throw new Error(`the hunt for ${name} ended with status ${exitCode}`);
   const [, seed, failure = ""] = /^(\d+) (.*)/.exec(stdout) ?? [];

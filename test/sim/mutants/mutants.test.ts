@@ -1,11 +1,10 @@
-// That the planted bugs still fit the sources, and are planted where a process loads them.
+// That the planted bugs, also those of test/jepsen, still fit the sources.
 
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { mutants } from "./catalogue.ts";
+import { protections } from "../../jepsen/protections.ts";
 import { planted } from "./mutant.ts";
-
-const sources = join(import.meta.dir, "../../../src");
+import { allMutants, plantedSources } from "./planting.ts";
 
 test("planted() changes one place and refuses none or several", () => {
   const edit = { file: "x.ts", find: "b", replace: "$&" };
@@ -14,15 +13,19 @@ test("planted() changes one place and refuses none or several", () => {
   expect(() => planted("abcb", [edit])).toThrow("2 places");
 });
 
-for (const { name, edits } of mutants) {
-  test(`${name} fits the sources`, async () => {
-    for (const [file, ofFile] of Map.groupBy(edits, (edit) => edit.file)) {
-      const source = await Bun.file(join(sources, file)).text();
-      expect(planted(source, ofFile)).not.toBe(source);
-    }
+for (const mutant of allMutants) {
+  test(`${mutant.name} fits the sources`, async () => {
+    for (const [path, text] of plantedSources(mutant)) expect(text).not.toBe(await Bun.file(path).text());
   });
 }
 
+test("each protection names a test that exists", async () => {
+  for (const { testFile, title } of protections)
+    expect(await Bun.file(join(import.meta.dir, "../..", testFile)).text()).toMatch(
+      new RegExp(`["\`]${title}`),
+    );
+});
+
 test("mutants have names of their own", () => {
-  expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
+  expect(new Set(allMutants.map(({ name }) => name)).size).toBe(allMutants.length);
 });

@@ -4,7 +4,7 @@
 import type { Random } from "../../src/base/random.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
 import { encodeRequests } from "../../src/resp/request-encoder.ts";
-import { isUnanswered, RespClient } from "../support/resp-client.ts";
+import { isUnanswered, redirectionPort, RespClient } from "../support/resp-client.ts";
 import type { Conversation } from "../workload/conversation.ts";
 import { type OpenStep, type Step, type Verdict, verdictOf } from "../workload/step.ts";
 import type { Findings } from "./findings.ts";
@@ -135,19 +135,14 @@ export class LoadClient {
       this.#connection = null;
     } else if (this.#refusal !== "") {
       this.#leave();
-      const port = Number(/^MOVED \d+ .*:(\d+)$/.exec(this.#refusal)?.[1] ?? 0);
+      const port = redirectionPort(this.#refusal);
       if (port === 0) await Bun.sleep(pauseMs);
       else this.#connection = await this.#connect(route(port));
     } else if (!this.#isConversing && random.below(hopOneIn) === 0) this.#leave();
   }
 
-  async #connect(port: number): Promise<RespClient | null> {
-    try {
-      return await RespClient.connect(port, { timeoutMs: abandonedMs });
-    } catch (error) {
-      if (isUnanswered(error)) return null;
-      throw error;
-    }
+  #connect(port: number): Promise<RespClient | null> {
+    return RespClient.connectOrNull(port, { timeoutMs: abandonedMs });
   }
 
   #answered(sent: Sent, reply: ReplyValue): void {

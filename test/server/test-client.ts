@@ -1,68 +1,60 @@
-// A client of the tests: a real socket, commands out, replies in.
+// A client for tests of exact bytes and of messages that no command asks for: it keeps all that arrives, and does not pair replies with
+// commands as RespClient does.
 
 import { encodeRequest } from "../../src/resp/request-encoder.ts";
 import { type ReplyValue, ReplyParser } from "../../src/resp/reply-parser.ts";
+import { ClientSocket, type SocketOptions } from "../support/client-socket.ts";
 
 export class TestClient {
-  readonly #socket: Bun.Socket<undefined>;
+  readonly #socket = new ClientSocket();
   readonly #received: Buffer[] = [];
   readonly #parser = new ReplyParser();
   #changed = Promise.withResolvers<void>();
   isClosed = false;
 
-  private constructor(socket: Bun.Socket<undefined>) {
-    this.#socket = socket;
-  }
-
-  static async connect(port: number): Promise<TestClient> {
-    let client: TestClient | null = null;
-    const socket = await Bun.connect<undefined>({
-      hostname: "127.0.0.1",
-      port,
-      allowHalfOpen: true,
-      data: undefined,
-      socket: {
-        data: (_socket, chunk) => client?.take(chunk),
-        end: (ended) => void ended.end(),
-        close: () => client?.closed(),
-        error: () => client?.closed(),
+  static async connect(port: number, options: SocketOptions = {}): Promise<TestClient> {
+    const client = new TestClient();
+    await client.#socket.open(port, options, {
+      data: (chunk) => {
+        client.#received.push(chunk);
+        client.#parser.push(chunk);
+        client.#wake();
+      },
+      drain: () => client.#wake(),
+      closed: () => {
+        client.isClosed = true;
+        client.#wake();
       },
     });
-    client = new TestClient(socket);
     return client;
-  }
-
-  take(chunk: Buffer): void {
-    this.#received.push(chunk);
-    this.#parser.push(chunk);
-    this.#wake();
-  }
-
-  closed(): void {
-    this.isClosed = true;
-    this.#wake();
   }
 
   /** Sends bytes as they are and returns how many the socket took. */
   write(text: string): number {
-    return this.#socket.write(Buffer.from(text, "latin1"));
+    return this.#socket.raw?.write(Buffer.from(text, "latin1")) ?? 0;
+  }
+
+  /** Resolves when the kernel has every byte, or the other side has hung up. */
+  async writeAll(text: string): Promise<void> {
+    this.#socket.send(Buffer.from(text, "latin1"));
+    while (this.#socket.hasUnsent && !this.isClosed) await this.#changed.promise;
   }
 
   send(...args: string[]): void {
-    this.#socket.write(encodeRequest(args));
+    this.#socket.send(encodeRequest(args));
   }
 
   /** Goes away without a word. */
   abort(): void {
-    this.#socket.terminate();
+    this.#socket.raw?.terminate();
   }
 
   pause(): void {
-    this.#socket.pause();
+    this.#socket.raw?.pause();
   }
 
   resume(): void {
-    this.#socket.resume();
+    this.#socket.raw?.resume();
   }
 
   /** Sends a command and waits for the next reply. */
@@ -104,7 +96,7 @@ export class TestClient {
   }
 
   close(): void {
-    this.#socket.end();
+    this.#socket.raw?.end();
   }
 
   #wake(): void {

@@ -3,7 +3,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type IssuedCertificate, makeAuthority, makeCertificate } from "../../src/tls/authority.ts";
-import type { ClientTls } from "./resp-client.ts";
+import type { ClientTls } from "./client-socket.ts";
 import type { Place } from "./scenario.ts";
 
 const dayMs = 86_400_000;

@@ -2,7 +2,7 @@
 // answered, or its outcome is unknown. What was surely not done is tried again.
 
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
-import { isUnanswered, RespClient, type RespClientOptions } from "./resp-client.ts";
+import { isUnanswered, redirectionPort, RespClient, type RespClientOptions } from "./resp-client.ts";
 import { Watchdog } from "./watchdog.ts";
 
 export type Outcome =
@@ -70,7 +70,7 @@ export class FollowingClient {
 
   #connect(port: number): Promise<RespClient | null> {
     const { password, replyTimeoutMs: timeoutMs = 10_000 } = this.#options;
-    return connectOrNull(port, {
+    return RespClient.connectOrNull(port, {
       timeoutMs,
       ...(password === undefined ? {} : { password }),
       ...this.#options.login?.(),
@@ -78,7 +78,7 @@ export class FollowingClient {
   }
 
   async #redirect(refusal: string): Promise<void> {
-    const named = Number(/^MOVED \d+ .*:(\d+)$/.exec(refusal)?.[1] ?? 0);
+    const named = redirectionPort(refusal);
     this.#leave();
     if (named === 0) return Bun.sleep(pauseMs);
     const port = this.#options.route?.(named) ?? named;
@@ -110,15 +110,6 @@ async function attempt(connection: RespClient, args: string[]): Promise<Outcome>
     return { kind: "answered", reply };
   } catch (error) {
     if (isUnanswered(error)) return { kind: "unknown", why: error.message };
-    throw error;
-  }
-}
-
-async function connectOrNull(port: number, options: RespClientOptions): Promise<RespClient | null> {
-  try {
-    return await RespClient.connect(port, options);
-  } catch (error) {
-    if (isUnanswered(error)) return null;
     throw error;
   }
 }

@@ -3,6 +3,7 @@
 import { encodeRequest, encodeRequests } from "../../src/resp/request-encoder.ts";
 import { defaultReplyLimits, ReplyParser, type ReplyValue } from "../../src/resp/reply-parser.ts";
 import { plain } from "../server/test-client.ts";
+import { ClientSocket, type SocketOptions } from "./client-socket.ts";
 import { noteProgress, stallLimitMs, Watchdog } from "./watchdog.ts";
 
 /** The connection ended, or could not be made: what was under way has no reply. */
@@ -20,27 +21,21 @@ export function isUnanswered(error: unknown): error is ConnectionLost | NoReply 
   return error instanceof ConnectionLost || error instanceof NoReply;
 }
 
+/** The port that the text of an error names if it is a redirection, and otherwise 0. */
+export function redirectionPort(text: string): number {
+  return Number(/^MOVED \d+ .*:(\d+)$/.exec(text)?.[1] ?? 0);
+}
+
 interface Waiter {
   readonly resolve: (reply: ReplyValue) => void;
   readonly reject: (error: Error) => void;
 }
 
-/** Of a client that encrypts: all as PEM. */
-export interface ClientTls {
-  readonly ca: string;
-  readonly cert?: string;
-  readonly key?: string;
-}
-
-export interface RespClientOptions {
+export interface RespClientOptions extends SocketOptions {
   /** How long the server may be silent while a call waits. Only for a client that expects no reply from some servers. */
   readonly timeoutMs?: number;
   /** Sent with AUTH first. */
   readonly password?: string;
-  /** Encrypts the connection, with a certificate of its own if need be. */
-  readonly tls?: ClientTls;
-  /** A Unix socket to connect to, in the place of the port. */
-  readonly unixPath?: string;
   /** Whose password that is; `default` without one. */
   readonly user?: string;
 }
@@ -48,33 +43,38 @@ export interface RespClientOptions {
 export class RespClient {
   readonly port: number;
   readonly #timeoutMs: number;
-  readonly #tls: ClientTls | undefined;
-  readonly #unixPath: string | undefined;
   // The largest value, and what stands around it.
   readonly #parser = new ReplyParser({ ...defaultReplyLimits, maxReplyBytes: 513 * 1024 * 1024 });
   readonly #waiters: Waiter[] = [];
   /** How to fail each wait. One watchdog runs for all of them: there may be 100,000. */
   readonly #waits = new Set<() => NoReply>();
   #watchdog: Watchdog | null = null;
-  #socket: Bun.Socket | null = null;
-  #unsent: Buffer = Buffer.alloc(0);
+  readonly #socket = new ClientSocket();
   #end: Error | null = null;
   readonly #ended = Promise.withResolvers<void>();
 
-  private constructor(port: number, timeoutMs: number, { tls, unixPath }: RespClientOptions) {
-    this.#unixPath = unixPath;
+  private constructor(port: number, timeoutMs: number) {
     this.port = port;
     this.#timeoutMs = timeoutMs;
-    this.#tls = tls;
   }
 
   static async connect(port: number, options: RespClientOptions = {}): Promise<RespClient> {
     const timeoutMs = options.timeoutMs ?? stallLimitMs();
-    const client = new RespClient(port, timeoutMs, options);
-    await client.#within(`connecting to ${port}`, client.#open());
+    const client = new RespClient(port, timeoutMs);
+    await client.#within(`connecting to ${port}`, client.#open(options));
     const { password, user } = options;
     if (password !== undefined) await client.call("AUTH", ...(user === undefined ? [] : [user]), password);
     return client;
+  }
+
+  /** Null if the server does not answer. */
+  static async connectOrNull(port: number, options: RespClientOptions): Promise<RespClient | null> {
+    try {
+      return await RespClient.connect(port, options);
+    } catch (error) {
+      if (isUnanswered(error)) return null;
+      throw error;
+    }
   }
 
   get isClosed(): boolean {
@@ -115,50 +115,33 @@ export class RespClient {
 
   /** Sends bytes as they are. */
   send(bytes: Uint8Array): void {
-    this.#unsent = this.#unsent.length === 0 ? Buffer.from(bytes) : Buffer.concat([this.#unsent, bytes]);
-    this.#flush();
+    this.#socket.send(bytes);
   }
 
   close(): void {
     this.#finish(new ConnectionLost("closed by the test"));
-    this.#socket?.terminate();
+    this.#socket.raw?.terminate();
   }
 
   /** As `close`, in the way in which the system closes the connections of a process that has ended. */
   hangUp(): void {
     this.#finish(new ConnectionLost("closed by the test"));
-    this.#socket?.end();
+    this.#socket.raw?.end();
   }
 
   /** Sends no more, but still takes replies. */
   halfClose(): void {
-    this.#socket?.shutdown();
+    this.#socket.raw?.shutdown();
   }
 
-  async #open(): Promise<void> {
+  async #open(options: SocketOptions): Promise<void> {
     const lost = (): void => this.#finish(new ConnectionLost(`the connection to ${this.port} was lost`));
     try {
-      this.#socket = await Bun.connect({
-        ...(this.#unixPath === undefined
-          ? { hostname: "127.0.0.1", port: this.port }
-          : { unix: this.#unixPath }),
-        allowHalfOpen: true,
-        ...(this.#tls === undefined ? {} : { tls: { ...this.#tls, rejectUnauthorized: true } }),
-        socket: {
-          data: (_socket, chunk) => this.#take(chunk),
-          drain: () => this.#flush(),
-          end: (socket) => {
-            lost();
-            socket.end();
-          },
-          close: lost,
-          error: lost,
-        },
-      });
+      await this.#socket.open(this.port, options, { data: (chunk) => this.#take(chunk), closed: lost });
     } catch (error) {
       throw new ConnectionLost(`nothing to connect to on ${this.port}`, { cause: error });
     }
-    if (this.#end !== null) this.#socket.terminate();
+    if (this.#end !== null) this.#socket.raw?.terminate();
   }
 
   #expectReply(): Promise<ReplyValue> {
@@ -177,11 +160,6 @@ export class RespClient {
       waiter.resolve(reply);
     }
     if (this.#parser.error !== null) this.#finish(new Error(this.#parser.error));
-  }
-
-  #flush(): void {
-    const taken = this.#socket?.write(this.#unsent) ?? 0;
-    this.#unsent = this.#unsent.subarray(Math.max(0, taken));
   }
 
   #finish(reason: Error): void {
@@ -212,6 +190,6 @@ export class RespClient {
   #giveUp(): void {
     const [oldest] = [...this.#waits].map((fail) => fail());
     if (oldest !== undefined) this.#finish(oldest);
-    this.#socket?.terminate();
+    this.#socket.raw?.terminate();
   }
 }

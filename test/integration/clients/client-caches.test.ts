@@ -2,9 +2,8 @@
 // value. A cache here is as simple as can be: it keeps every answer, and drops what it is told of, in the order of arrival.
 
 import { describe, expect } from "bun:test";
-import { encodeRequest } from "../../../src/resp/request-encoder.ts";
-import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
-import { plain } from "../../server/test-client.ts";
+import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
+import { plain, TestClient } from "../../server/test-client.ts";
 import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
@@ -15,19 +14,19 @@ class CachingClient {
   readonly cache = new Map<string, unknown>();
   /** How often it was told to drop a key, or all. */
   invalidations = 0;
-  readonly #parser = new ReplyParser();
+  readonly #connection: TestClient;
   /** The key of each read under way; null for other commands. */
   readonly #asked: (string | null)[] = [];
-  #socket: Bun.Socket | null = null;
+
+  private constructor(connection: TestClient) {
+    this.#connection = connection;
+    void this.#takeAll();
+  }
 
   static async connect(place: Place, node: VlotProcess, ...options: string[]): Promise<CachingClient> {
-    const client = new CachingClient();
-    client.#socket = await Bun.connect({
-      hostname: "127.0.0.1",
-      port: node.port,
-      socket: { data: (_socket, chunk) => client.#take(chunk) },
-    });
-    place.atEnd(() => client.#socket?.terminate());
+    const connection = await TestClient.connect(node.port);
+    place.atEnd(() => connection.abort());
+    const client = new CachingClient(connection);
     client.#send(null, "HELLO", "3");
     client.#send(null, "CLIENT", "TRACKING", "ON", ...options);
     await client.idle();
@@ -46,12 +45,13 @@ class CachingClient {
 
   #send(key: string | null, ...args: string[]): void {
     this.#asked.push(key);
-    this.#socket?.write(encodeRequest(args));
+    this.#connection.send(...args);
   }
 
-  #take(chunk: Buffer): void {
-    this.#parser.push(chunk);
-    for (let reply = this.#parser.next(); reply !== null; reply = this.#parser.next()) {
+  async #takeAll(): Promise<void> {
+    for (;;) {
+      const reply = await this.#connection.reply().catch(() => null);
+      if (reply === null) return;
       if (reply.kind === "push") this.#invalidate(reply.items[1]);
       else {
         const key = this.#asked.shift();

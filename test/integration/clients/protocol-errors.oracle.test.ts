@@ -7,8 +7,7 @@ import { byteStringOf, bytesOf } from "../../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { errorFor } from "../../../src/resp/errors.ts";
 import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
-import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
-import { encodeRequest } from "../../../src/resp/request-encoder.ts";
+import { TestClient } from "../../server/test-client.ts";
 import { StringRequestParser } from "../../support/string-parser.ts";
 import type { RedisServer } from "../../differential/targets/redis-server.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
@@ -132,83 +131,23 @@ function ours(input: string, authenticated: boolean): Outcome {
   return { received: byteStringOf(reply.takeAll()), closed: parser.error !== null };
 }
 
-class Connection {
-  received = "";
-  closed = false;
-  #wake: () => void = () => undefined;
-  #unsent: Uint8Array = new Uint8Array(0);
-  #socket: Bun.Socket | null = null;
-
-  static async open(unix: string): Promise<Connection> {
-    const connection = new Connection();
-    const ended = (): void => {
-      connection.closed = true;
-      connection.#wake();
-    };
-    connection.#socket = await Bun.connect({
-      unix,
-      socket: {
-        data: (_socket, chunk) => {
-          connection.received += byteStringOf(chunk);
-          connection.#wake();
-        },
-        drain: () => connection.#send(),
-        end: ended,
-        close: ended,
-        error: ended,
-      },
-    });
-    return connection;
-  }
-
-  /** Resolves when the kernel has every byte, or the other side has hung up. */
-  async write(text: string): Promise<void> {
-    this.#unsent = bytesOf(text);
-    this.#send();
-    while (this.#unsent.length > 0 && !this.closed) await this.#woken();
-  }
-
-  async call(...args: string[]): Promise<ReplyValue> {
-    this.received = "";
-    await this.write(byteStringOf(encodeRequest(args)));
-    for (;;) {
-      const parser = new ReplyParser();
-      parser.push(bytesOf(this.received));
-      const value = parser.next();
-      if (value !== null) return value;
-      if (this.closed) throw new Error("redis-server hung up");
-      await this.#woken();
-    }
-  }
-
-  end(): void {
-    this.#socket?.terminate();
-  }
-
-  #send(): void {
-    const taken = Math.max(0, this.#socket?.write(this.#unsent) ?? 0);
-    this.#unsent = this.#unsent.subarray(taken);
-    if (this.#unsent.length === 0) this.#wake();
-  }
-
-  #woken(): Promise<void> {
-    return new Promise((resolve) => (this.#wake = resolve));
-  }
+function connect(unixPath: string): Promise<TestClient> {
+  return TestClient.connect(0, { unixPath });
 }
 
 /** What redis-server answers to each input, on a connection of its own; `control` tells when it has seen them all. */
-async function theirs(path: string, control: Connection, texts: readonly string[]): Promise<Outcome[]> {
-  const connections = await Promise.all(texts.map(() => Connection.open(path)));
-  await Promise.all(connections.map((connection, index) => connection.write(texts[index] ?? "")));
-  for (let turn = 0; turn < turnsToSettle; turn++) await control.call("PING");
-  const outcomes = connections.map(({ received, closed }) => ({ received, closed }));
-  for (const connection of connections) connection.end();
+async function theirs(path: string, control: TestClient, texts: readonly string[]): Promise<Outcome[]> {
+  const connections = await Promise.all(texts.map(() => connect(path)));
+  await Promise.all(connections.map((connection, index) => connection.writeAll(texts[index] ?? "")));
+  for (let turn = 0; turn < turnsToSettle; turn++) await control.ask("PING");
+  const outcomes = connections.map(({ received, isClosed }) => ({ received, closed: isClosed }));
+  for (const connection of connections) connection.abort();
   return outcomes;
 }
 
 async function compare(redis: RedisServer, texts: readonly string[], authenticated = true): Promise<void> {
-  const control = await Connection.open(redis.socketPath);
-  if (!authenticated) await control.call("CONFIG", "SET", "requirepass", "secret");
+  const control = await connect(redis.socketPath);
+  if (!authenticated) await control.ask("CONFIG", "SET", "requirepass", "secret");
   try {
     for (let from = 0; from < texts.length; from += 50) {
       const batch = texts.slice(from, from + 50);
@@ -222,8 +161,8 @@ async function compare(redis: RedisServer, texts: readonly string[], authenticat
       }
     }
   } finally {
-    if (!authenticated) await control.call("CONFIG", "SET", "requirepass", "");
-    control.end();
+    if (!authenticated) await control.ask("CONFIG", "SET", "requirepass", "");
+    control.abort();
   }
 }
 
@@ -253,9 +192,9 @@ withRedis("The catalogue has Redis' texts", (redis) => {
   ];
   for (const [args, text] of calls) {
     test(`for ${args.join(" ").slice(0, 40)}`, async () => {
-      const connection = await Connection.open(redis().socketPath);
-      expect(await connection.call(...args)).toEqual({ kind: "error", text });
-      connection.end();
+      const connection = await connect(redis().socketPath);
+      expect(await connection.ask(...args)).toEqual({ kind: "error", text });
+      connection.abort();
     });
   }
 });

@@ -9,7 +9,7 @@ import { freePorts } from "../../support/free-ports.ts";
 import { long } from "../../support/long-tests.ts";
 import { redisCli, redisCliPath } from "../../support/redis-cli.ts";
 import { pythonWithRedis, redisPy } from "../../support/redis-py.ts";
-import type { ClientTls } from "../../support/resp-client.ts";
+import type { ClientTls } from "../../support/client-socket.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 

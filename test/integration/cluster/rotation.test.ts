@@ -3,17 +3,13 @@
 import { describe, expect } from "bun:test";
 import { copyFileSync, mkdirSync } from "node:fs";
 import { readPages } from "../../docs/pages.ts";
+import type { ClientTls } from "../../support/client-socket.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { vlotExecutable } from "../../support/executable.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { long } from "../../support/long-tests.ts";
 import { Openssl, opensslPath } from "../../support/openssl.ts";
-import {
-  type ClientTls,
-  isUnanswered,
-  RespClient,
-  type RespClientOptions,
-} from "../../support/resp-client.ts";
+import { isUnanswered, RespClient, type RespClientOptions } from "../../support/resp-client.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";

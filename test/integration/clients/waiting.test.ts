@@ -1,4 +1,4 @@
-// Commands that wait for keys, on the built executable: in the order of arrival, through the proxy, over a change of leader.
+// Commands that wait for keys, on the built executable: through the proxy, over a change of leader.
 
 import { expect } from "bun:test";
 import { leaderAmong } from "../../support/cluster.ts";
@@ -19,30 +19,6 @@ function blocked(node: VlotProcess, count: number): Promise<unknown> {
     String(await node.ask("INFO", "clients")).includes(`blocked_clients:${count}\r\n`) ? true : null,
   );
 }
-
-scenario("who waits longest is served first, whichever node he is connected to", async (place) => {
-  const cluster = await proxied.lend(place);
-  const answers: unknown[] = [];
-  const waiting: Promise<void>[] = [];
-  for (let at = 0; at < 9; at++) {
-    const node = cluster.nodes[at % 3] as VlotProcess;
-    const client = await node.connect();
-    waiting.push(client.ask("BLPOP", "none", "queue", "0").then((answer) => void answers.push([at, answer])));
-    // The next one comes later.
-    await blocked(node, Math.floor(at / 3) + 1);
-    await cluster.leader();
-  }
-  const writer = await cluster.nodes[1]?.connect();
-  // The others' commands go on meanwhile.
-  expect(await writer?.ask("PING")).toBe("PONG");
-  for (let at = 0; at < 9; at++) expect(await writer?.ask("RPUSH", "queue", `e${at}`)).toBe(1);
-  await Promise.all(waiting);
-  expect(new Map(answers as [number, unknown][])).toEqual(
-    new Map(Array.from({ length: 9 }, (_, at) => [at, ["queue", `e${at}`]])),
-  );
-  expect(await writer?.ask("EXISTS", "queue")).toBe(0);
-  expect(new Set(await cluster.digests()).size).toBe(1);
-});
 
 scenario("waiting ends with its time, by CLIENT UNBLOCK, and with the connection", async (place) => {
   const cluster = await proxied.lend(place);
@@ -117,18 +93,6 @@ scenario(
     expect(await successor.ask("LRANGE", "queue", "0", "-1")).toEqual(["two"]);
   },
 );
-
-scenario("WAIT tells on how many other nodes the writes are", async (place) => {
-  const cluster = await proxied.lend(place);
-  const client = await (await cluster.leader()).connect();
-  await client.ask("SET", "a", "1");
-  expect(await client.ask("WAIT", "2", "5000")).toBe(2);
-  expect(await client.ask("WAITAOF", "1", "2", "5000")).toEqual([1, 2]);
-  expect(await client.ask("WAIT", "3", "100")).toBe(2);
-  const leader = await cluster.leader();
-  for (const follower of cluster.others(leader)) expect(await follower.ask("WAIT", "2", "0")).toBe(2);
-  expect(await client.askAll([["MULTI"], ["WAIT", "9", "0"], ["EXEC"]])).toEqual(["OK", "QUEUED", [2]]);
-});
 
 scenario(
   "a client that closes its connection in order waits no more, and nothing is lost to it",

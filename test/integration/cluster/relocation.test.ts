@@ -1,7 +1,6 @@
-// Nodes of the built executable that come back at another port, and one that comes back without its files.
+// Nodes of the built executable that come back at another port.
 
 import { expect } from "bun:test";
-import { rmSync } from "node:fs";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { long } from "../../support/long-tests.ts";
@@ -62,23 +61,4 @@ long(scenario)("nodes that come back at other ports, also the leader, are the sa
   expect(movedThird.log).toContain(
     `The cluster has updated this node's address to 127.0.0.1:${movedThird.port}`,
   );
-});
-
-scenario("a node that has lost its directory joins with one command, as a new one", async (place) => {
-  const cluster = await Cluster.form(place, 3);
-  const leader = await cluster.leader();
-  const [wiped, other] = cluster.others(leader) as [VlotProcess, VlotProcess];
-  expect(await leader.ask("SET", "k", "v")).toBe("OK");
-  const oldId = await wiped.field("node_id");
-  await wiped.kill();
-  rmSync(wiped.directory, { recursive: true });
-  await wiped.start();
-  const client = await wiped.connect();
-  expect(await client.call("RAFT.CLUSTER", "JOIN", other.address)).toMatchObject({ text: "OK" });
-  await cluster.settled();
-  expect(await leader.field("num_nodes")).toBe("3");
-  expect(await wiped.field("node_id")).not.toBe(oldId);
-  expect(leader.log).toContain(`Node ${oldId} at ${wiped.address} is gone`);
-  await leader.kill();
-  expect(await (await cluster.leader()).ask("GET", "k")).toBe("v");
 });

@@ -56,21 +56,6 @@ scenario("keys go on all nodes at their deadline, also when nobody asks", async 
   expect(await leader.field("current_index")).toBe(index);
 });
 
-scenario("a deadline means the same to the next leader", async (place) => {
-  const cluster = await shared.lend(place);
-  const leader = await cluster.leader();
-  const sentAtMs = Date.now();
-  expect(await leader.ask("SET", "k", "v", "PX", "100000")).toBe("OK");
-  const deadline = Number(await leader.ask("PEXPIRETIME", "k"));
-  await leader.kill();
-  const successor = await cluster.leader();
-  const left = Number(await successor.ask("PTTL", "k"));
-  const passedMs = Date.now() - sentAtMs;
-  expect(left).toBeLessThanOrEqual(100_000);
-  expect(left).toBeGreaterThanOrEqual(100_000 - passedMs - clockSlackMs);
-  expect(await successor.ask("PEXPIRETIME", "k")).toBe(deadline);
-});
-
 long(scenario)(
   `no key goes before its deadline, is read after it, or comes back, while leaders die (SEED=${seed})`,
   async (place) => {

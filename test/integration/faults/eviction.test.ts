@@ -61,22 +61,3 @@ long(scenario)(
     expect(new Set(await cluster.digests()).size).toBe(1);
   },
 );
-
-scenario("where the policy leaves nothing to evict, what needs memory is refused", async (place) => {
-  const cluster = await Cluster.form(place, 1);
-  const client = await (await cluster.leader()).connect();
-  for (let at = 0; at < 40; at++) await client.ask("SET", `lasting:${at}`, "x".repeat(1_000_000));
-  for (let at = 0; at < 20; at++)
-    await client.ask("SET", `passing:${at}`, "x".repeat(1_000_000), "EX", "1000");
-  const limit = Number(await infoField(client, "memory", "used_memory")) - 30_000_000;
-  await client.ask("CONFIG", "SET", "maxmemory", String(limit), "maxmemory-policy", "volatile-ttl");
-  await until("a refusal", async () =>
-    String(await client.ask("SET", "probe", "1")).startsWith("-OOM") ? true : null,
-  );
-  expect(await client.ask("KEYS", "passing:*")).toEqual([]);
-  expect((await client.ask("KEYS", "lasting:*")) as string[]).toHaveLength(40);
-  // A policy that finds some makes room at once.
-  await client.ask("CONFIG", "SET", "maxmemory-policy", "allkeys-random");
-  await until("room", async () => ((await client.ask("SET", "probe", "1")) === "OK" ? true : null));
-  expect(await client.ask("DBSIZE")).toBeGreaterThan(20);
-});

@@ -7,15 +7,6 @@ import { expectKeys, untilField, untilServes, WitnessSite, writeKeys } from "../
 
 const flags = ["--election-timeout", "500", "--leader-wait-timeout", "100"];
 
-scenario("a data node gets the writes that it has missed from the witness", async (place) => {
-  const site = await WitnessSite.form(place, { flags });
-  const keys = { count: 200, valueBytes: 1000 };
-  const { survivor } = await site.failOver((node) => writeKeys(node, keys));
-  await untilServes(survivor);
-  await expectKeys(survivor, keys);
-  expect(await survivor.ask("SET", "later", "value")).toBe("OK");
-});
-
 scenario("the cluster waits for the node with the writes that the witness has dropped", async (place) => {
   const site = await WitnessSite.form(place, { flags, witnessFlags: ["--witness-log-size", "64kb"] });
   const keys = { count: 160, valueBytes: 1000 };

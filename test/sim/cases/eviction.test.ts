@@ -11,6 +11,7 @@ import { ChosenFaults } from "../faults/chosen-faults.ts";
 import { testHistories } from "../histories.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { Talk } from "./talk.ts";
 import { sized } from "../../support/long-tests.ts";
 
 const limitBytes = 60_000;
@@ -225,4 +226,22 @@ test("nothing is evicted while the data follow another server's, and what is too
   world.expectCall(leader, followArgs("a", { from: "p1", to: "p2", calls }), /^-OOM /);
   world.expectCall(leader, ["RAFT.FOLLOW", "END", "a"], /^OK$/);
   world.runUntil("room", () => dataBytes(world).every((bytes) => bytes <= 10 * 1024));
+});
+
+test("where the policy leaves nothing to evict, what needs memory is refused", () => {
+  const world = new VirtualWorld({ seed: 7, machines: 1 });
+  world.formCluster();
+  const talk = new Talk(world, "n1");
+  const value = "x".repeat(10_000);
+  for (let at = 0; at < 40; at++) talk.ask(`SET lasting:${at} ${value}`);
+  for (let at = 0; at < 20; at++) talk.ask(`SET passing:${at} ${value} EX 1000`);
+  const limit = Math.max(...dataBytes(world)) - 30 * value.length;
+  talk.ask(`CONFIG SET maxmemory ${limit} maxmemory-policy volatile-ttl`);
+  world.run(1000);
+  expect(talk.ask("SET probe 1")[0]).toStartWith("-OOM ");
+  expect(talk.ask("KEYS passing:*", "DBSIZE")).toEqual(["[]", "40"]);
+  talk.ask("CONFIG SET maxmemory-policy allkeys-random");
+  world.run(1000);
+  expect(talk.ask("SET probe 1")).toEqual(["OK"]);
+  expect(Number(talk.ask("DBSIZE")[0])).toBeGreaterThan(20);
 });

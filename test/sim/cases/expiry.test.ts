@@ -1,6 +1,7 @@
 // Expiry when no two wall clocks agree: each key is set once, with a deadline, and read by everybody. Once it was seen
 // gone it is gone for all who ask later, whoever leads by then and whatever that node's clock says.
 
+import { expect, test } from "bun:test";
 import { assert } from "../../../src/base/assert.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { ChosenFaults } from "../faults/chosen-faults.ts";
@@ -8,6 +9,7 @@ import type { FaultKind } from "../faults/fault-kinds.ts";
 import { type Counts, testHistories } from "../histories.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { Talk } from "./talk.ts";
 import { sized } from "../../support/long-tests.ts";
 
 const lifeMsMax = 300;
@@ -134,3 +136,17 @@ testHistories(
   sized({ quick: 2, long: 6 }),
   (seed) => withClocks(seed, ["wall-jump", "transfer", "kill"]),
 );
+
+test("an expiry time means the same to the next leader", () => {
+  const world = new VirtualWorld({ seed: 1, machines: 3 });
+  world.formCluster();
+  const ask = (line: string): string => new Talk(world, world.leader?.name ?? "").ask(line).join();
+  const sentAtMs = world.time.nowMs;
+  expect(ask("SET k v PX 100000")).toBe("OK");
+  const expiryTime = ask("PEXPIRETIME k");
+  world.leader?.kill();
+  world.runUntil("another leader", () => world.leader !== undefined);
+  const leftMs = Number(ask("PTTL k"));
+  expect(leftMs).toBeWithin(100_000 - Math.ceil(world.time.nowMs - sentAtMs), 100_000);
+  expect(ask("PEXPIRETIME k")).toBe(expiryTime);
+});

@@ -4,6 +4,7 @@
 import { describe, expect, test } from "bun:test";
 import { testHistories } from "../histories.ts";
 import { idOf } from "./node-lives.ts";
+import { Talk } from "./talk.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { dataPath, virtualPort } from "../world/virtual-process.ts";
@@ -59,8 +60,11 @@ describe("RAFT.NODE REMOVE", () => {
     remove(world, other);
     world.expectCall(leader.name, ["SET", "k", "w"], /^OK$/);
     world.runUntil("it has left", () => other.hasLeft);
+    const term = leader.process?.node.currentTerm;
     dead.start();
     world.runUntil("the dead one learns of it, from the last that is left", () => dead.hasLeft);
+    expect(dead.disk.list(dataPath)).toContain(`removed-${id}`);
+    expect([world.leader?.name, leader.process?.node.currentTerm]).toEqual([leader.name, term]);
   });
 
   test("refuses to take out a node without which nothing could be written, until the dead ones are out", () => {
@@ -127,6 +131,40 @@ describe("RAFT.NODE REMOVE", () => {
     expect([fresh.hasLeft, fresh.process?.node.raftStatus().log.currentIndex]).toEqual([false, 0]);
     world.network.heal();
     world.runUntil("it has left", () => fresh.hasLeft);
+  });
+
+  test("takes out a node that was added and never came, which has delayed nobody", () => {
+    const { world, leader } = formed(6, 2);
+    const talk = new Talk(world, leader.name);
+    expect(talk.ask("RAFT.NODE ADD 77 n9:6379")).toEqual([`[77, ${leader.process?.node.clusterId}]`]);
+    expect(talk.ask("SET k v")).toEqual(["OK"]);
+    expect(leader.process?.node.raftStatus()).toMatchObject({ nodeCount: 3, votingNodeCount: 2 });
+    expect(talk.ask("RAFT.NODE REMOVE 77")).toEqual(["OK"]);
+    expect(talk.ask("RAFT.NODE REMOVE 77")).toEqual(["-ERR node id does not exist"]);
+    for (const line of ["RAFT.CLUSTER JOIN n2:6379", "RAFT.CLUSTER INIT"])
+      expect(talk.ask(line)).toEqual(["-ERR Already cluster member"]);
+    world.settle();
+    expect(world.leader?.name).toBe(leader.name);
+  });
+
+  test("shrinks a cluster to one node, which the removed nodes can join again", () => {
+    const { world, leader } = formed(7);
+    const others = world.machines.filter((machine) => machine !== leader);
+    world.expectCall(leader.name, ["SET", "k", "v"], /^OK$/);
+    for (const machine of others) {
+      remove(world, machine);
+      world.runUntil("it has left", () => machine.hasLeft && !machine.isRunning);
+    }
+    world.expectCall(leader.name, ["INCR", "n"], /^1$/);
+    expect(leader.process?.node.raftStatus().nodeCount).toBe(1);
+    for (const machine of others) {
+      machine.start();
+      world.expectCall(machine.name, ["RAFT.CLUSTER", "JOIN", `${leader.name}:${virtualPort}`], /^OK$/);
+    }
+    world.settle();
+    leader.kill();
+    world.runUntil("another leads", () => world.leader !== undefined);
+    expect(new Talk(world, world.leader?.name ?? "").ask("GET k", "INCR n")).toEqual(["v", "2"]);
   });
 
   test("of the leader of two leaves the other to lead alone", () => {

@@ -6,6 +6,7 @@ import { assert } from "../../../src/base/assert.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { Talk } from "./talk.ts";
 
 function clusterOf(settings = {}, seed = 11): VirtualWorld {
   const world = new VirtualWorld({
@@ -51,6 +52,31 @@ test("consumers of a group wait on any node", () => {
   world.runUntil("all answers", () => answers.every(({ length }) => length > 0));
   expect(answers.map(([answer]) => /\d-\d/.exec(answer ?? "")?.[0])).toEqual(["1-1", "2-2", "3-3"]);
   world.settle();
+});
+
+test("the client that has waited longest is served first, on whichever node", () => {
+  const world = clusterOf();
+  const { machines } = world;
+  const answers = [...machines, ...machines, ...machines].map((machine) =>
+    wait(world, machine, "BLPOP none queue 0"),
+  );
+  const [writer] = othersThan(world, leaderOf(world));
+  for (const machine of machines)
+    expect(ask(world, machine, "INFO clients")).toContain("blocked_clients:3\r\n");
+  for (const at of answers.keys()) expect(ask(world, writer, `RPUSH queue e${at}`)).toBe("1");
+  world.runUntil("all answers", () => answers.every(({ length }) => length > 0));
+  expect(answers).toEqual(answers.map((_, at) => [`[queue, e${at}]`]));
+  expect(ask(world, writer, "EXISTS queue")).toBe("0");
+  world.settle();
+});
+
+test("WAIT tells on how many other nodes the writes are", () => {
+  const world = clusterOf();
+  const leader = leaderOf(world);
+  const talk = new Talk(world, leader.name, "SET a 1");
+  expect(talk.ask("WAIT 2 5000", "WAITAOF 1 2 5000", "WAIT 3 100")).toEqual(["2", "[1, 2]", "2"]);
+  for (const follower of othersThan(world, leader)) expect(ask(world, follower, "WAIT 2 0")).toBe("2");
+  expect(talk.ask("MULTI", "WAIT 9 0", "EXEC")).toEqual(["OK", "QUEUED", "[2]"]);
 });
 
 test("a command goes on waiting when the links between its node and the leader break", () => {

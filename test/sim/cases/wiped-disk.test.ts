@@ -1,7 +1,7 @@
 // A node that comes back without its files, or without knowing who it was.
 
 import { describe, expect, test } from "bun:test";
-import { idOf, stateOf, untilWhole } from "./node-lives.ts";
+import { idOf, untilWhole } from "./node-lives.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { dataPath } from "../world/virtual-process.ts";
@@ -23,7 +23,7 @@ describe("RAFT.CLUSTER JOIN from the address of a member", () => {
   const withPort = (word: string): string => (/^n\d$/.test(word) ? `${word}:6379` : word);
 
   test("takes the place of one that has lost its files, and is answered when it votes", () => {
-    const world = new VirtualWorld({ seed: 31, machines: 3 });
+    const world = new VirtualWorld({ seed: 31, machines: 3, traceLinesMax: 10_000 });
     world.formCluster();
     world.expectCall("n1", ["SET", "k", "v"], /^OK$/);
     const wiped = world.machine("n3");
@@ -39,6 +39,11 @@ describe("RAFT.CLUSTER JOIN from the address of a member", () => {
     expect(answers).toEqual(["OK"]);
     untilWhole(world);
     expect(idOf(wiped)).not.toBe(oldId);
+    expect(world.leader?.process?.node.raftStatus().nodeCount).toBe(3);
+    expect(world.trace.lines.join("\n")).toContain(`Node ${oldId} at n3:6379 is gone`);
+    world.leader?.kill();
+    world.runUntil("another leader", () => world.leader !== undefined);
+    world.expectCall(world.leader?.name ?? "", ["GET", "k"], /^v$/);
   });
 
   test("is refused at once while that one answers there", () => {

@@ -51,7 +51,7 @@ function failWithBacklog(count, meanwhile = () => undefined) {
 }
 
 test("the witness passes on the writes that only it and the lost leader have", () => {
-  expect(ask(failWithBacklog(6), "n2", "STRLEN k")).toEqual(["48000"]);
+  expect(ask(failWithBacklog(6), "n2", "STRLEN k", "SET later v")).toEqual(["48000", "OK"]);
 });
 
 test("a witness whose disk fills up while no data node leads keeps those writes", () => {

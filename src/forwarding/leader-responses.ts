@@ -84,6 +84,7 @@ export class LeaderResponses {
     if (call.waiterId < 0) return;
     waiting.waiterId = call.waiterId;
     waiting.waitsUntilMs = this.#options.clock.monotonicMs() + (timeoutMsOf(request) ?? Infinity);
+    waiting.ending = "timeout";
     const answered = (encoded: Uint8Array): void => {
       if (this.#clients.byRequest.get(requestId) !== client) return;
       request.report ??= adopted.report;

@@ -26,8 +26,9 @@ export class Outstanding {
   returned = false;
   /** Its number in the state while it waits for a key; 0 while nothing is known of that. */
   waiterId = 0;
-  /** When the timeout of its wait ends, on the monotonic clock. It counts only with a `waiterId`. */
+  /** When its wait ends, on the monotonic clock, and how: by its timeout, or by CLIENT UNBLOCK. They count only with a `waiterId`. */
   waitsUntilMs = 0.5;
+  ending: "timeout" | "error" = "timeout";
 }
 
 const spares = new Spares<Outstanding>(96);

@@ -13,7 +13,7 @@ import { argumentsOf, givenIn } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import { rulesAt } from "../base/level-rules.ts";
-import { unblockCommand, type Unblocking } from "../commands/waiting/unblock.ts";
+import { unblockCommand, unblockedAnswers, type Unblocking } from "../commands/waiting/unblock.ts";
 import { isUndoablePop } from "../engine/requests/call-timeout.ts";
 import type { ProxySender } from "../peer/proxy-sender.ts";
 import { ReplyBuffer } from "../resp/reply-buffer.ts";
@@ -226,6 +226,8 @@ export class ProxyOrigin {
   unblock(requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void): void {
     const client = this.#clients.byRequester.get(requester);
     if (client === undefined || client.outstanding.length === 0) return done(false);
+    // Should the link be lost, `#endLostPop` answers instead.
+    if (how !== "drop") Object.assign(client.outstanding[0]!, { waitsUntilMs: -Infinity, ending: how });
     // The leader knows the id of the blocked command.
     const args = [unblockCommand.name, "0", how];
     if (!this.calls.ask(client.leader, args, (reply) => done(reply === ":1\r\n"), client)) done(false);
@@ -274,7 +276,7 @@ export class ProxyOrigin {
         this.outcomes.hasOpenWrite(client)
       ) {
         restartTimeouts(client, nowMs);
-        this.#timeOutLostPop(client, nowMs);
+        this.#endLostPop(client, nowMs);
       } else if (sinceMs <= dueMs) this.responses.giveUp(client);
     }
     for (const client of this.#clients.lost)
@@ -284,18 +286,22 @@ export class ProxyOrigin {
   }
 
   /**
-   * A pop that was blocked at a lost leader gets nil at its timeout, also while no replica knows its outcome. If it has taken an element after
+   * A pop that was blocked at a lost leader ends at its timeout or by CLIENT UNBLOCK, also while no replica knows its outcome. If it has taken an element after
    * all, that is requeued. A node that has the leader's log does this for the waiter in its own state.
    */
-  #timeOutLostPop(client: OriginClient, nowMs: number): void {
+  #endLostPop(client: OriginClient, nowMs: number): void {
     const { outstanding, requester } = client;
     if (this.#options.hasLog !== false || !this.#clients.lost.has(client) || outstanding.length !== 1) return;
-    const { request, waiterId, waitsUntilMs } = outstanding[0]!;
+    const { ending, request, waiterId, waitsUntilMs } = outstanding[0]!;
     if (waiterId === 0 || nowMs < waitsUntilMs || requester.isClosed || !isUndoablePop(request)) return;
-    const nil = new ReplyBuffer();
-    nil.protocol = requester.reply.protocol;
-    nil.nilArray();
-    this.#clients.answerEarly(client, nil.takeAll(), new GoneClient(requester, this, this.#options.unheard));
+    const reply = new ReplyBuffer();
+    reply.protocol = requester.reply.protocol;
+    unblockedAnswers[ending]?.(reply);
+    this.#clients.answerEarly(
+      client,
+      reply.takeAll(),
+      new GoneClient(requester, this, this.#options.unheard),
+    );
   }
 }
 

@@ -15,7 +15,7 @@ import {
 import { type Counts, testHistories } from "./histories.ts";
 import { runSeed } from "./history.ts";
 import { drawSwarm } from "./swarm.ts";
-import { long } from "../support/long-tests.ts";
+import { longest } from "../support/long-tests.ts";
 
 function only(kinds: readonly FaultKind[], seed: number): Counts {
   const { failure, faults, workload } = runSeed(seed, { kinds });
@@ -49,7 +49,7 @@ for (const [name, kinds] of Object.entries(families)) {
     expect(acknowledged).toBeGreaterThan(0);
   });
 
-  long(testHistories)(`faults of the ${name} alone, in other clusters and other mixes`, 3, (seed) =>
+  longest(testHistories)(`faults of the ${name} alone, in other clusters and other mixes`, 3, (seed) =>
     only(kinds, seed),
   );
 }

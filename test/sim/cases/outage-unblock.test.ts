@@ -136,27 +136,35 @@ long(test)("CLIENT UNBLOCK ends pops on another shard and on several, while the 
   expect(early[0]!.talk.ask("LLEN {a}q", "LLEN {b}q")).toEqual(["1", "1"]);
 });
 
-long(test)(
-  "without that shard's leader, CLIENT UNBLOCK ends an unsent pop at once, and a blocked one after the recovery",
-  () => {
-    const { world, leader, followers, here } = threeShards();
-    const early = new Worker(world, here, "BRPOP {b}q 0");
-    world.run(200);
-    for (const machine of [leader, followers[0]!]) machine.kill();
-    world.run(1000);
-    early.unblock("TIMEOUT");
-    expectUnblocked(
-      world,
-      [0, 60].map((seconds) => new Worker(world, here, `BRPOP {b}q ${seconds}`)),
-      300,
-    );
-    expect(early.takeReplies()).toEqual([]);
-    leader.start();
-    world.run(3000);
-    expect(early.takeReplies()).toEqual(["1", "(nil)"]);
-    expect(early.talk.ask("LPUSH {b}q job", "LLEN {b}q")).toEqual(["1", "1"]);
-  },
-);
+test("a pop on another shard is served by its new leader, while the former one is cut off from its followers", () => {
+  const { world, leader, followers, here } = threeShards();
+  const worker = new Worker(world, here, "BRPOP {b}q 0");
+  world.run(200);
+  for (const machine of followers) cutOff(world, [leader, machine]);
+  // With an entry that is not committed, the former leader cannot return the pop.
+  new Talk(world, leader.name).send("INCR {b}n");
+  world.run(3000);
+  expect(new Talk(world, followers[0]!.name).ask("LPUSH {b}q job")).toEqual(["1"]);
+  world.run(3000);
+  expect(worker.takeReplies()).toEqual(["[{b}q, job]"]);
+});
+
+test("without that shard's leader, CLIENT UNBLOCK ends unsent and blocked pops, and an element is not lost", () => {
+  const { world, leader, followers, here } = threeShards();
+  const early = [0, 1].map(() => new Worker(world, here, "BRPOP {b}q 0"));
+  world.run(200);
+  for (const machine of followers) machine.kill();
+  // This push serves a blocked pop once it is committed, after the outage.
+  new Talk(world, leader.name).send("LPUSH {b}q job");
+  world.run(100);
+  leader.kill();
+  world.run(1000);
+  const unsent = [0, 60].map((seconds) => new Worker(world, here, `BRPOP {b}q ${seconds}`));
+  expectUnblocked(world, [...early, ...unsent], 300);
+  for (const machine of [leader, followers[0]!]) machine.start();
+  world.run(5000);
+  expect(early[0]!.talk.ask("LPUSH {b}q more", "LRANGE {b}q 0 -1")).toEqual(["2", "[more, job]"]);
+});
 
 for (const outcome of ["committed", "overwritten"])
   long(test)(`a pop whose entry is ${outcome} after its timeout does not begin to wait again`, () => {

@@ -1,7 +1,7 @@
 // A node that shuts down delivers its open replies first, so that no job is lost.
 
 import { expect, test } from "bun:test";
-import { long, sized } from "../../support/long-tests.ts";
+import { long, longest, sized } from "../../support/long-tests.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 import { ThreeShards } from "./three-shards.ts";
@@ -41,7 +41,7 @@ for (const settings of [{ "follower-mode": "standalone" }, { standalone: "yes" }
     expectNoLoss(threeNodes(settings), ["{a}"]),
   );
 
-  long(test)(`rolling restarts of three shards lose no job, with the option ${name}`, () =>
+  longest(test)(`rolling restarts of three shards lose no job, with the option ${name}`, () =>
     expectNoLoss(new ThreeShards({ ...drain, ...settings }).world, ["{a}", "{b}", "{c}"]),
   );
 }

@@ -69,7 +69,6 @@ const durability: readonly Mutant[] = [
   },
   {
     name: "entries-before-term",
-    likelySeed: 5,
     summary: "a follower stores a new leader's entries before that leader's term is on its disk",
     edits: [
       {
@@ -97,7 +96,6 @@ const durability: readonly Mutant[] = [
   },
   {
     name: "cut-log-in-the-middle",
-    likelySeed: 40,
     summary: "a record that does not read back is taken for a torn end, and the log is cut there",
     edits: [
       {
@@ -145,7 +143,6 @@ const durability: readonly Mutant[] = [
 const consensus: readonly Mutant[] = [
   {
     name: "vote-for-shorter-log",
-    likelySeed: 3,
     summary: "a vote goes to a candidate whose log is behind",
     edits: [
       {
@@ -157,7 +154,6 @@ const consensus: readonly Mutant[] = [
   },
   {
     name: "commit-earlier-term",
-    likelySeed: 3,
     summary: "a leader counts copies of entries of earlier terms (Figure 3.7)",
     edits: [
       {

@@ -5,7 +5,6 @@ import type { Mutant } from "./mutant.ts";
 const bugs: readonly Omit<Mutant, "histories">[] = [
   {
     name: "copy-takes-address",
-    likelySeed: 23,
     summary: "a node at a new address is taken for the member, although that still answers",
     edits: [
       {
@@ -33,7 +32,6 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
   {
     name: "history-not-compared",
-    likelySeed: 105,
     summary: "a node follows a leader that lacks its committed entries",
     edits: [
       {
@@ -45,7 +43,6 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
   {
     name: "init-ignores-calls",
-    likelySeed: 12,
     summary: "a wiped node with init stays a cluster of its own",
     edits: [
       {
@@ -57,7 +54,6 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
   {
     name: "own-clock-stamps",
-    likelySeed: 11,
     summary: "a leader stamps entries by its own clock alone",
     edits: [
       {
@@ -69,7 +65,6 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
   },
   {
     name: "future-time-looks-healthy",
-    likelySeed: 4,
     summary: "a cluster whose time is a year ahead is ready",
     edits: [
       { file: "node/agreement/agreement-status.ts", find: "timeAheadMs > wrongTimeMs", replace: "false" },
@@ -81,7 +76,6 @@ export const machines: readonly Mutant[] = [
   ...bugs.map((bug) => Object.assign(bug, { histories: "machines" as const })),
   {
     name: "former-member-bootstraps",
-    likelySeed: 4,
     summary: "a node with init that was replaced and restarted bootstraps a second, empty cluster",
     histories: "memberLiveness",
     edits: [

@@ -99,7 +99,6 @@ export const moves: readonly Mutant[] = [
   },
   {
     name: "piece-in-doubt",
-    likelySeed: 22,
     summary:
       "the last piece is taken for arrived while another one may come in its place, and the move fails",
     histories: "logs",

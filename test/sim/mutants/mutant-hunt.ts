@@ -6,6 +6,7 @@ import type { SeedResult } from "../history.ts";
 import { runSeeds } from "../seed-pool.ts";
 import type { HistoryKind } from "../seed-worker.ts";
 import { mutants } from "./catalogue.ts";
+import { likelySeeds } from "./likely-seeds.ts";
 import type { Mutant } from "./mutant.ts";
 import { planting } from "./planting.ts";
 
@@ -64,7 +65,7 @@ export async function huntMutants({ seeds, jobs, names, print }: HuntOptions): P
 }
 
 async function hunt(mutant: Mutant, seeds: number, jobs: number): Promise<Catch> {
-  const { likelySeed } = mutant;
+  const likelySeed = likelySeeds[mutant.name];
   const likely = likelySeed === undefined ? null : await huntAmong(mutant, likelySeed, likelySeed, 1);
   return likely?.found ? likely : huntAmong(mutant, 1, seeds, jobs);
 }

@@ -19,8 +19,6 @@ export interface Mutant {
   readonly summary: string;
   /** Which histories show it; those of a cluster without this. */
   readonly histories?: HistoryKind;
-  /** For a bug that few seeds find: one that did. It is tried first. */
-  readonly likelySeed?: number;
   readonly edits: readonly Edit[];
   /** It is hunted by lease-hunt.ts. */
   readonly isAboutLeases?: true;

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { protections } from "../../jepsen/protections.ts";
+import { likelySeeds } from "./likely-seeds.ts";
 import { planted } from "./mutant.ts";
 import { allMutants, plantedSources } from "./planting.ts";
 
@@ -24,6 +25,10 @@ test("each protection names a test that exists", async () => {
     expect(await Bun.file(join(import.meta.dir, "../..", testFile)).text()).toMatch(
       new RegExp(`["\`]${title}`),
     );
+});
+
+test("each likely seed belongs to a planted bug", () => {
+  expect(allMutants.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(likelySeeds)));
 });
 
 test("mutants have names of their own", () => {

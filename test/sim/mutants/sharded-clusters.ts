@@ -17,7 +17,6 @@ export const shardedClusters: readonly Mutant[] = [
   },
   {
     name: "admitted-by-hearsay",
-    likelySeed: 10,
     summary: "gossip of a sharded cluster is taken for its word that the slots are there for the joiner",
     histories: "shardedClusters",
     edits: [
@@ -30,7 +29,6 @@ export const shardedClusters: readonly Mutant[] = [
   },
   {
     name: "admitted-by-departure",
-    likelySeed: 9,
     summary: "a joiner that hears of a shard which has left takes itself for admitted",
     histories: "shardedClusters",
     edits: [

@@ -5,7 +5,6 @@ import type { Mutant } from "./mutant.ts";
 export const smallDisks: readonly Mutant[] = [
   {
     name: "growth-until-full",
-    likelySeed: 9,
     summary: "a leader takes commands that add data until the log has no space",
     edits: [
       {

@@ -5,7 +5,6 @@ import type { Mutant } from "./mutant.ts";
 export const tiers: readonly Mutant[] = [
   {
     name: "tier-without-checksum",
-    likelySeed: 9,
     summary: "a value from the tier is used although its checksum is wrong",
     edits: [
       {
@@ -27,7 +26,6 @@ export const tiers: readonly Mutant[] = [
   },
   {
     name: "loss-forgets-answered-writes",
-    likelySeed: 21,
     summary:
       "a replay leaves out an acknowledged write that needs a lost value, and its other keys look intact",
     histories: "corruption",
@@ -41,7 +39,6 @@ export const tiers: readonly Mutant[] = [
   },
   {
     name: "script-half-applied",
-    likelySeed: 6,
     summary: "a script that meets a lost value keeps its earlier writes",
     histories: "corruption",
     edits: [
@@ -50,7 +47,6 @@ export const tiers: readonly Mutant[] = [
   },
   {
     name: "tier-moves-dead-value",
-    likelySeed: 9,
     summary: "compaction of the tier takes a dead page for the one that has its number now",
     edits: [
       {
@@ -78,7 +74,6 @@ export const tiers: readonly Mutant[] = [
   },
   {
     name: "segment-not-synced",
-    likelySeed: 5,
     summary: "a checkpoint names a segment that has not been synced",
     edits: [
       {
@@ -90,7 +85,6 @@ export const tiers: readonly Mutant[] = [
   },
   {
     name: "segment-deleted-early",
-    likelySeed: 5,
     summary: "compaction deletes a segment that the checkpoint in force still needs",
     edits: [
       {

@@ -23,21 +23,18 @@ export const witnesses: readonly Mutant[] = [
   },
   {
     name: "witness-stays-leader",
-    likelySeed: 3,
     summary: "the followers of a witness do not help the data node that has all writes",
     histories: "memberLiveness",
     edits: [{ file: "raft/election.ts", find: "hearsLeader && !isRelief", replace: "hearsLeader" }],
   },
   {
     name: "voter-exits-with-vote",
-    likelySeed: 12,
     summary: "a voter that shuts down does not hand its vote to a spare",
     histories: "memberLiveness",
     edits: [{ file: "server/vote-handover.ts", find: "=== 0 || !hasSpares", replace: "!== 0 || !hasSpares" }],
   },
   {
     name: "witness-drops-early",
-    likelySeed: 3,
     summary: "a witness drops entries as soon as one data voter has them",
     histories: "witnesses",
     edits: [
@@ -50,7 +47,6 @@ export const witnesses: readonly Mutant[] = [
   },
   {
     name: "replacement-in-one-entry",
-    likelySeed: 3,
     summary:
       "a silent voter and its successor are swapped in one entry, so a partitioned voter can form a second majority",
     histories: "replacements",

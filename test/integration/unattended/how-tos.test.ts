@@ -1,4 +1,4 @@
-// The commands of docs/reference/witnesses.md and the cloud-init file of docs/reference/virtual-machines.md, as they stand on those pages. Only host names,
+// The steps of docs/reference/witnesses.md and virtual-machines.md, on clusters that start with the commands of the guide. Only host names,
 // ports, directories and timeouts differ. The nodes are started with the options that install.sh would write; ../cluster/release.test.ts runs it.
 
 import { expect } from "bun:test";
@@ -35,8 +35,13 @@ function commandsIn([exports, ...commands], replacements) {
   };
 }
 
-function commandsOf(page, where, replacements) {
-  return commandsIn(blockOf(page, `# On your own machines: ${where}`).slice(1), replacements);
+/** The commands for the machines `where`, from the guide's page on witnesses. */
+function guideCommands(where, replacements) {
+  const lines = blockOf("docs/guide/two-machines.md", `# ${where}`).filter((line) => line.startsWith("$ "));
+  return commandsIn(
+    lines.map((line) => line.slice(2)),
+    replacements,
+  );
 }
 
 async function startInstalled(place, name, port, { env, commands: [flags] }) {
@@ -47,12 +52,15 @@ async function startInstalled(place, name, port, { env, commands: [flags] }) {
   return node;
 }
 
-/** Runs the commands that check the cluster. The last one lists exactly these nodes. */
-async function expectListed(place, { env, commands }, nodes) {
-  const [wait, status] = commands;
-  expect(await runVlot(place, wait, env)).toMatchObject({ status: 0 });
+/** Expects that `vlot status` lists exactly these nodes, and returns their roles. */
+async function expectListed(place, nodes) {
+  const [{ address: first }] = nodes;
+  const env = { VLOT_CLUSTER_TOKEN: token };
+  expect(await runVlot(place, ["wait", first, "--leader", "--timeout", "300"], env)).toMatchObject({
+    status: 0,
+  });
   await untilVoters(nodes);
-  const result = await runVlot(place, status, env);
+  const result = await runVlot(place, ["status", first], env);
   expect(result).toMatchObject({ status: 0 });
   const rows = [...result.output.matchAll(/(127\.0\.0\.1:\d+) +(leader|follower|witness|spare|learner)/g)];
   expect(rows.map(([, address]) => address).sort()).toEqual(nodes.map(({ address }) => address).sort());
@@ -60,35 +68,35 @@ async function expectListed(place, { env, commands }, nodes) {
 }
 
 async function twoMachines(place) {
-  const page = "docs/reference/witnesses.md";
   const ports = Object.fromEntries(["m1", "m2", "m3", "w1"].map((name) => [name, freePorts(1)[0]]));
   const hosts = Object.fromEntries(Object.entries(ports).map(([name, port]) => [name, `127.0.0.1:${port}`]));
-  const start = (name, where) => startInstalled(place, name, ports[name], commandsOf(page, where, hosts));
+  const start = (name, commands) => startInstalled(place, name, ports[name], commands);
   const nodes = await Promise.all([
-    start("m1", "on m1 and m2"),
-    start("m2", "on m1 and m2"),
-    start("w1", "on w1"),
+    start("m1", guideCommands("on m1 and m2", hosts)),
+    start("m2", guideCommands("on m1 and m2", hosts)),
+    start("w1", guideCommands("on w1", hosts)),
   ]);
-  return { nodes, start, check: commandsOf(page, "anywhere", hosts) };
+  const third = blockOf("docs/reference/witnesses.md", "# On your own machines: on m3").slice(1);
+  return { nodes, startThird: () => start("m3", commandsIn(third, hosts)) };
 }
 
 long(scenario)("the witness is replaced by a data node as its page says", async (place) => {
-  const { nodes, start, check } = await twoMachines(place);
+  const { nodes, startThird } = await twoMachines(place);
   const [m1, m2, witness] = nodes;
-  expect(await expectListed(place, check, nodes)).toEqual(["follower", "leader", "witness"]);
+  expect(await expectListed(place, nodes)).toEqual(["follower", "leader", "witness"]);
   expect(await m1.ask("SET", "key", "value")).toBe("OK");
   expect(await m2.ask("GET", "key")).toBe("value");
   expect(await witness.ask("GET", "key")).toStartWith("-ERR this node is a witness and has no data");
-  const m3 = await start("m3", "on m3");
+  const m3 = await startThird();
   const leader = await untilVoters([...nodes, m3]);
   expect(await leader.ask("RAFT.NODE", "REMOVE", await witness.field("node_id"))).toBe("OK");
   expect(await witness.exited).toBe(0);
-  expect(await expectListed(place, check, [m1, m2, m3])).toEqual(["follower", "follower", "leader"]);
+  expect(await expectListed(place, [m1, m2, m3])).toEqual(["follower", "follower", "leader"]);
   expect(await m3.ask("GET", "key")).toBe("value");
 });
 
 function identicalMachines(place) {
-  const page = "docs/reference/virtual-machines.md";
+  const page = "docs/guide/three-machines.md";
   const userData = Bun.YAML.parse(blockOf(page, "#cloud-config").join("\n"));
   const balancer = new LoadBalancer(place);
   async function start(name) {
@@ -100,11 +108,11 @@ function identicalMachines(place) {
     balancer.targetPorts.add(port);
     return Object.assign(node, { statusOf });
   }
-  return { balancer, start, checkAt: ({ address }) => commandsOf(page, "anywhere", { "10.0.0.1": address }) };
+  return { balancer, start };
 }
 
 long(scenario)("a machine from the cloud-init file is replaced as its page says", async (place) => {
-  const { balancer, start, checkAt } = identicalMachines(place);
+  const { balancer, start } = identicalMachines(place);
   const nodes = await Promise.all(["a", "b"].map(start));
   expect(await nodes[0].statusOf("readyz")).toBe(503);
   nodes.push(await start("c"));
@@ -118,7 +126,7 @@ long(scenario)("a machine from the cloud-init file is replaced as its page says"
   balancer.targetPorts.delete(old.port);
   const remaining = [...nodes.filter((node) => node !== old), spare];
   await untilVoters(remaining);
-  expect(await expectListed(place, checkAt(spare), remaining)).toEqual(["follower", "follower", "leader"]);
+  expect(await expectListed(place, remaining)).toEqual(["follower", "follower", "leader"]);
   expect(await spare.ask("GET", "key")).toBe("value");
   old.launch();
   await until("the replaced node to exit", () => !old.isRunning);

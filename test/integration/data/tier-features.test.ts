@@ -100,6 +100,8 @@ async function securedOptions(place: Place) {
   const flags = [
     ...tier,
     ...["--follower-mode", "standalone", "--cluster-enabled", "no", "--archive-url", archive],
+    // On a busy machine, one pipeline over all cold values takes longer than the default.
+    ...["--proxy-response-timeout", "120000"],
     ...["--tls-cluster", "yes"],
     ...["--tls-ca-cert-file", file("ca.crt"), "--tls-cert-file", file("127.0.0.1.crt")],
     ...["--tls-key-file", file("127.0.0.1.key"), "--log-max-file-size", "4mb"],

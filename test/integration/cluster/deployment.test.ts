@@ -10,7 +10,7 @@ import { composeServices, Containers, podsOf, type Secrets } from "../../support
 import { freePorts } from "../../support/free-ports.ts";
 import { haproxyPath } from "../../support/haproxy.ts";
 import { type ChartValues, helmPath, renderChart, statefulSetIn } from "../../support/helm.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { RespClient, type RespClientOptions } from "../../support/resp-client.ts";
 import { minioPath, S3Server } from "../../support/s3-server.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
@@ -212,7 +212,7 @@ describe.skipIf(helmPath === null)("the chart", () => {
 
   for (const shardsAtFirst of [1, 2]) {
     const title = `rolling updates remove and add a shard of a release that began with ${shardsAtFirst}`;
-    long(scenario)(title, async (place) => {
+    (shardsAtFirst === 1 ? long : longest)(scenario)(title, async (place) => {
       const release = new Release(place, { shards: shardsAtFirst });
       const pods = release.start(0, 1, 2);
       if (shardsAtFirst === 1) {

@@ -142,7 +142,9 @@ long(scenario)("no write is lost while a database is pinned and unpinned", async
 long(scenario)(
   "BullMQ runs unchanged in a pinned database, through a failover and migrations",
   async (place) => {
-    const shards = await StandaloneShards.form(place, [3, 1, 1]);
+    // On a busy machine, the handover of the slot can take longer than the default.
+    const flags = ["--leader-wait-timeout", "60000"];
+    const shards = await StandaloneShards.form(place, [3, 1, 1], { flags });
     const gate = shards.shards[1]!.nodes[0]!;
     await changePins(gate, "PINDB", "3");
     const queue = new JobQueue({

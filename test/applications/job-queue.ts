@@ -8,8 +8,6 @@ import { until } from "../support/until.ts";
 import { type Application, Pulse, Shift } from "./application.ts";
 import { Pace } from "../support/pace.ts";
 
-/** Short, so that the jobs whose worker missed the reply that gave them to it come back within the test. */
-const lockDurationMs = 8000;
 /** A queue may move to a shard whose clock is a little behind. */
 const clockSlackMs = 100;
 const childrenPerParent = 3;
@@ -21,6 +19,8 @@ export interface JobQueueOptions {
   readonly connection: ConnectionOptions;
   /** Of all key names. The default is a hash tag, as a cluster needs; BullMQ's own is `bull`. */
   readonly prefix?: string;
+  /** The default is BullMQ's. A job whose worker has missed the reply that gave it the job comes back after this time. */
+  readonly lockDurationMs?: number;
 }
 
 /** What is known of a job on this side. */
@@ -48,7 +48,7 @@ export class JobQueue implements Application {
   readonly #earlyStalls: string[] = [];
   #next = 0;
 
-  constructor({ name, connection, prefix = "{bull}" }: JobQueueOptions) {
+  constructor({ name, connection, prefix = "{bull}", lockDurationMs = 30_000 }: JobQueueOptions) {
     this.name = `BullMQ (${name})`;
     const options = { connection, prefix };
     this.#queue = new Queue(name, options);

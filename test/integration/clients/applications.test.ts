@@ -29,9 +29,11 @@ async function startAll(place: Place, ports: readonly number[], proxyPort: numbe
   };
   const nodeRedis = await nodeRedisCluster(ports, { refreshMs: 250 });
   place.atEnd(() => nodeRedis.destroy());
+  // These workers miss replies, and their jobs must come back within the test.
+  const lockDurationMs = 8000;
   return [
-    new JobQueue({ name: "cluster client", connection: open() }),
-    new JobQueue({ name: "plain client of one node", connection: { host, port: proxyPort } }),
+    new JobQueue({ name: "cluster client", connection: open(), lockDurationMs }),
+    new JobQueue({ name: "plain client of one node", connection: { host, port: proxyPort }, lockDurationMs }),
     new Locks(open()),
     new RateLimits(open()),
     await WebSessions.start(nodeRedis),

@@ -23,21 +23,23 @@ async function archived(nodes: readonly VlotProcess[]): Promise<void> {
 }
 
 /**
- * Pauses `other` at a moment at which `node` has a prepared transaction that it cannot end alone. At some moments there is none, because
+ * Pauses `home` at a moment at which `participant` has a prepared part that it cannot end alone. At some moments there is none, because
  * all writers can be in the same step of the protocol.
  */
-async function pauseWithTransactionInDoubt(other: VlotProcess, node: VlotProcess): Promise<void> {
-  const [, electionMs] = (await node.ask("CONFIG", "GET", "election-timeout")) as [string, string];
+async function pauseWithTransactionInDoubt(home: VlotProcess, participant: VlotProcess): Promise<void> {
+  const [, electionMs] = (await participant.ask("CONFIG", "GET", "election-timeout")) as [string, string];
+  // As a coordinator, the participant aborts its own part after two election timeouts, unless it has sent the commit.
+  const inDoubtAfterMs = 4 * Number(electionMs);
   await until("a transaction in doubt", async () => {
-    other.pause();
-    const { preparedCount } = await until("the end of all that the node can end alone", async () => {
-      const info = String(await node.ask("INFO", "crossshard"));
+    home.pause();
+    const { preparedCount } = await until("the end of all that the participant can end alone", async () => {
+      const info = String(await participant.ask("INFO", "crossshard"));
       const [count, oldestUsec] = [/_prepared:(\d+)/, /_oldest_usec:(\d+)/].map((field) =>
         Number(field.exec(info)![1]),
       ) as [number, number];
-      return (count === 0 || oldestUsec / 1000 > 2 * Number(electionMs)) && { preparedCount: count };
+      return (count === 0 || oldestUsec / 1000 > inDoubtAfterMs) && { preparedCount: count };
     });
-    if (preparedCount === 0) other.resume();
+    if (preparedCount === 0) home.resume();
     return preparedCount > 0;
   });
 }
@@ -129,12 +131,14 @@ async function rejoinsInDoubt(place: Place, role: "home" | "participant"): Promi
     }
   });
   await until("writes", () => state.count > 500);
-  // With the survivor stopped, the archive gets all that the other shard has done.
-  await pauseWithTransactionInDoubt(survivor, lost);
+  await pauseWithTransactionInDoubt(shards.nodes[homeAt]!, shards.nodes[1 - homeAt]!);
   state.isOver = true;
+  // While the survivor is down, the archive gets all that the other shard has done, and no message ends the transaction.
+  await survivor.kill();
+  lost.resume();
   await archived([lost]);
   await lost.kill();
-  survivor.resume();
+  await survivor.start();
   await Promise.all(writing);
 
   const port = freePorts(1)[0]!;

@@ -7,15 +7,15 @@ import type { Invocation } from "../../engine/call-refusal.ts";
 import { functionNamed } from "./libraries.ts";
 
 /** The SHA-1 of recent scripts by their text, at most 2 MB. Many clients send the same few texts with every EVAL. */
-const recentShas = new Map<string, string>();
+const shasByText = new Map<string, string>();
 const recentCountMax = 256;
 const recentTextBytesMax = 8192;
 
 /** The id of the script with this text. */
 export function shaOfText(text: string): string {
   if (text.length > recentTextBytesMax) return sha1Hex(text);
-  if (recentShas.size > recentCountMax) recentShas.clear();
-  return recentShas.getOrInsertComputed(text, sha1Hex);
+  if (shasByText.size > recentCountMax) shasByText.clear();
+  return shasByText.getOrInsertComputed(text, sha1Hex);
 }
 
 /** The id of a script, or of a function in the library `sha`. */

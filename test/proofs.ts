@@ -1,24 +1,25 @@
 // `npm run test:proofs`: the tests that `npm test` leaves out for their time, fixed simulator seeds of every kind, and planted bugs. CI
 // runs it after `npm test`. Closes with one line: `N passed, N failed`.
 
-import { hardlyCompiling, lessCompiling, withinRunner } from "./runtime-settings.ts";
+import { hardlyCompiling, lateCompiling, withinRunner } from "./runtime-settings.ts";
 import { check, inParallel, nodesFolder, removeNodesFolder, tests } from "./stage-commands.ts";
 import { runStages } from "./stages.ts";
 import { longMark } from "./support/long-tests.ts";
 import { testFiles, withLongTests } from "./test-files.ts";
 
+/** For each kind of history (sim/seed-worker.ts): how many seeds run, and the flags that choose it. */
 const runs = {
-  simulator: ["--seeds", "60"],
-  machines: ["--machines", "--seeds", "30"],
-  witnesses: ["--witnesses", "--seeds", "12"],
-  "witness-machines": ["--witnesses", "--machines", "--seeds", "4"],
-  replacements: ["--replacements", "--seeds", "4"],
-  shards: ["--shards", "--seeds", "30"],
-  "cross-shard": ["--cross-shard", "--seeds", "30"],
-  corruption: ["--corruption", "--seeds", "18"],
-  gateways: ["--gateways", "--seeds", "30"],
-  liveness: ["--liveness", "--seeds", "16"],
-  "machine-liveness": ["--liveness", "--machines", "--seeds", "10"],
+  cluster: [60],
+  machines: [30, "--machines"],
+  witnesses: [12, "--witnesses"],
+  witnessMachines: [4, "--witnesses", "--machines"],
+  replacements: [4, "--replacements"],
+  shards: [30, "--shards"],
+  crossShard: [30, "--cross-shard"],
+  corruption: [18, "--corruption"],
+  gateways: [30, "--gateways"],
+  liveness: [16, "--liveness"],
+  memberLiveness: [10, "--liveness", "--machines"],
 };
 
 /** Those that one of the first seeds finds. `npm run sim -- --mutants` hunts all. */
@@ -118,12 +119,17 @@ const hunt = () =>
     "--mutants",
     "--seeds",
     String(seedsPerBugMax),
+    // If one of these fails, so does its own stage.
+    ...Object.entries(runs).flatMap(([kind, [count]]) => ["--passing", `${kind}=${count}`]),
     ...plantedBugs.flatMap((name) => ["--only", name]),
   ]);
 
 const stages = [
   { name: "long unit", run: () => longTests("long-unit", inRunner.filter(isOptimizedLess), withinRunner) },
-  ...Object.entries(runs).map(([name, args]) => ({ name, run: () => simulate(args) })),
+  ...Object.entries(runs).map(([name, [count, ...flags]]) => ({
+    name,
+    run: () => simulate([...flags, "--seeds", String(count)]),
+  })),
   { name: "planted bugs", run: hunt },
   { name: "build", run: () => check(["build.ts"]) },
   {
@@ -133,7 +139,7 @@ const stages = [
   },
   {
     name: "long",
-    run: () => longTests("long-scenarios", testFiles.scenarios.filter(isOptimizedLess), lessCompiling),
+    run: () => longTests("long-scenarios", testFiles.scenarios.filter(isOptimizedLess), lateCompiling),
   },
   { name: "as shipped", run: () => tests("as-shipped", [...shippedFiles, ...inParallel(3)], withLong) },
   { name: "timed", run: () => tests("timed", testFiles.timedInMemory, inMemory) },

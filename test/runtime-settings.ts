@@ -24,15 +24,21 @@ export const withinRunner = {
 };
 
 /**
- * Most processes of the integration tests live for seconds: nothing in them is worth optimizing, compiling for a few hundred runs, or
- * collecting early.
+ * Most processes of the integration tests live for seconds: nothing in them is worth compiling for a few hundred runs, or collecting early.
+ * Only the loops of the few that handle much data are optimized. A fifth less processor time than with `lessCompiling`.
  */
-export const hardlyCompiling = {
-  BUN_JSC_useDFGJIT: "0",
+export const lateCompiling = {
   BUN_JSC_thresholdForJITAfterWarmUp: "5000",
   BUN_JSC_thresholdForJITSoon: "1000",
+  BUN_JSC_thresholdForOptimizeAfterWarmUp: "100000",
+  BUN_JSC_thresholdForOptimizeAfterLongWarmUp: "100000",
+  BUN_JSC_thresholdForOptimizeSoon: "100000",
+  BUN_JSC_useFTLJIT: "0",
   BUN_GC_TIMER_DISABLE: "1",
   MIMALLOC_PURGE_DELAY: "2000",
   BUN_JSC_useConcurrentGC: "0",
   BUN_JSC_numberOfGCMarkers: "1",
 };
+
+/** For the plain scenarios, none of which handles much data. */
+export const hardlyCompiling = { ...lateCompiling, BUN_JSC_useDFGJIT: "0" };

@@ -25,9 +25,10 @@ export function removeNodesFolder(): void {
 export function inParallel(count: number): string[] {
   const path = join(reports, "timings.json");
   // Only the order of the durations matters.
+  const fastestFirst = testFiles.slowScenarios.toReversed();
   const durations = testFiles.scenarios.map((file) => [
     file.slice(2),
-    testFiles.slowScenarios.includes(file) ? 2000 : 1000,
+    1000 * (fastestFirst.indexOf(file) + 2),
   ]);
   writeFileSync(path, JSON.stringify({ version: 1, files: Object.fromEntries(durations) }));
   return [`--parallel=${count}`, "--no-isolate", `--timings=${path}`];

@@ -24,18 +24,30 @@ const commonScenarios = [
   "unattended/witness",
 ];
 
-/** The scenarios that take longest start first, so that a stage does not end with one file running and a core idle. */
+/** The scenarios that take longest, the slowest first. They start first, so that a stage does not end with one file running and a core idle. */
 const slowScenarios = [
-  "docs",
-  "archive/{accident,disaster}",
-  "clients/{applications,standalone,cluster-clients,interleaved.oracle}",
-  "cluster/{deployment,failover,platforms,processes,release,shards,startup,upgrade*,token*}",
-  "cross-shard/{change-feed,differential,keyless,recovery,resharding,search,whole-scripts}",
-  "data/{checkpoints,following-servers,large-documents,redis-data,tier*}",
-  "faults/{names,nemesis,tls-input}",
-  "gateway/{differential,failover}",
+  "cross-shard/{whole-scripts,differential}",
+  "cluster/{platforms,released-results,release}",
+  "data/tier",
   "guide/guide",
-  "operators/{cluster-disabled,console,procedures}",
+  "gateway/{differential,failover}",
+  "clients/interleaved.oracle",
+  "redis-replicas/random-load",
+  "cross-shard/pinned-databases",
+  "archive/disaster",
+  "faults/out-of-memory",
+  "cluster/deployment",
+  "data/{checkpoints,tier-features,large-documents}",
+  "cross-shard/{keyless,search,recovery,resharding,change-feed}",
+  "docs",
+  "cluster/{token*,upgrade*,failover,processes,shards,startup}",
+  "unattended/{one-address,witness-size,witness-features}",
+  "gateway/lines",
+  "archive/accident",
+  "clients/{applications,standalone,cluster-clients,restarting-workers}",
+  "data/{following-servers,redis-data}",
+  "faults/{names,nemesis,tls-input}",
+  "operators/{restart,cluster-disabled,console,procedures}",
 ];
 
 const simulated = filesAt(`${simulatedFolders}/**/*`);

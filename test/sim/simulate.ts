@@ -6,6 +6,7 @@
 //   bun run sim -- --seed 123              one, with the last events of its history as text
 //   bun run sim -- --mutants               plants known bugs, and tells which seed of up to --seeds finds each
 //   bun run sim -- --mutants --only count-learners
+//   bun run sim -- --mutants --passing cluster=60    does not check again that the seeds 1 to 60 of that kind pass without a bug
 //
 // `--shards` runs histories of several shards, between which slots move; `--cross-shard` the same with transactions over them.
 // `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year.
@@ -28,7 +29,7 @@ import { runGatewaySeed } from "./gateways/gateway-history.ts";
 import { runSeed, runWitnessSeed } from "./history.ts";
 import { runMachineSeed, runReplacementSeed, runWitnessMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
-import { huntMutants } from "./mutants/mutant-hunt.ts";
+import { huntMutants, notePassing } from "./mutants/mutant-hunt.ts";
 import { runSeeds } from "./seed-pool.ts";
 import { describeSeed, SeedReport } from "./seed-report.ts";
 import { runCorruptionSeed } from "./corruption-history.ts";
@@ -60,6 +61,7 @@ const { values } = parseArgs({
     liveness: { type: "boolean", default: false },
     mutants: { type: "boolean", default: false },
     only: { type: "string", multiple: true },
+    passing: { type: "string", multiple: true },
   },
 });
 const withWitness = values.machines ? "witnessMachines" : "witnesses";
@@ -89,6 +91,10 @@ process.exit(seed === undefined ? await simulateMany() : await simulateOne(seed)
 
 function hunt(): Promise<number> {
   const seeds = numberOf("seeds", values.seeds) ?? usualSeeds;
+  for (const text of values.passing ?? []) {
+    const [kind = "", count = ""] = text.split("=");
+    notePassing(kind, numberOf("passing", count) ?? 0);
+  }
   return huntMutants({ seeds, jobs, names: values.only ?? [], print: (line) => console.log(line) });
 }
 

@@ -4,7 +4,7 @@ import { expect } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { JobQueue } from "../../applications/job-queue.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
@@ -130,7 +130,7 @@ long(scenario)("no write is lost while a database is pinned and unpinned", async
     }
   };
   const change = async (): Promise<void> => {
-    for (; state.changes < 60 && !state.isOver; state.changes++)
+    for (; state.changes < sized({ quick: 20, long: 60 }) && !state.isOver; state.changes++)
       await changePins(shards.nodes[state.changes % 4]!, state.changes % 2 === 0 ? "PINDB" : "UNPINDB", "3");
   };
   await Promise.all(

@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { TestAuthority } from "../../support/certificates.ts";
 import { Lan, lanScenario } from "../../support/lan.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { until } from "../../support/until.ts";
 
 /** Three nodes on m1 to m3, and a gateway on m4, or with `hasWitness` on the follower's machine. */
@@ -71,8 +71,9 @@ async function countDuring(client, work) {
 }
 
 for (const isSecured of [false, true]) {
+  const ofRun = isSecured ? long : longest;
   const define = (title, body) =>
-    long(lanScenario)(`${title}${isSecured ? ", with TLS and passwords" : ""}`, body);
+    ofRun(lanScenario)(`${title}${isSecured ? ", with TLS and passwords" : ""}`, body);
 
   define("a reply of 300 MB arrives, and is read once", async (place) => {
     const { connect, gateway, leader } = await startSite(place, { isSecured });

@@ -30,6 +30,11 @@ const noticeLengthMax = 110;
 /** Whether a seed fails without any planted bug, by its histories and its number. */
 const verdicts = new Map<string, Promise<boolean>>();
 
+/** Another run shows that the seeds from 1 to `count` of these histories pass without a planted bug. */
+export function notePassing(histories: string, count: number): void {
+  for (let seed = 1; seed <= count; seed++) verdicts.set(`${histories} ${seed}`, Promise.resolve(false));
+}
+
 /** Prints the table; resolves with the number of bugs that were not found. */
 export async function huntMutants({ seeds, jobs, names, print }: HuntOptions): Promise<number> {
   const hunted = mutants.filter(({ name }) => names.length === 0 || names.includes(name));

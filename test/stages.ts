@@ -28,7 +28,7 @@ export function runStages(stages: readonly Stage[], { print, nowMs, leftOut }: T
     const count = run();
     const seconds = ((nowMs() - startedMs) / 1000).toFixed(1);
     print(`== ${name}: ${countText(count)} in ${seconds} s`);
-    results.push(`${name.padEnd(15)} ${seconds.padStart(6)} s  ${countText(count)}`);
+    results.push(`${name.padEnd(12)} ${seconds.padStart(6)} s  ${countText(count)}`);
     failures.push(...(count.failures ?? []).map((failure) => `FAILED ${failure}`));
     passed += count.passed;
     failed += count.failed;

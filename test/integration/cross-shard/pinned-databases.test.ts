@@ -4,7 +4,8 @@ import { expect } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { JobQueue } from "../../applications/job-queue.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { long, sized } from "../../support/long-tests.ts";
+import { long } from "../../support/long-tests.ts";
+import { Pace } from "../../support/pace.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
@@ -23,7 +24,7 @@ async function clientOf(node: VlotProcess, dbIndex: number): Promise<RespClient>
 }
 
 async function changePins(node: VlotProcess, ...args: string[]): Promise<void> {
-  await until("the last migration has ended", async () => (await node.ask("CLUSTER", ...args)) === "OK");
+  await until("a change of the pins", async () => (await node.ask("CLUSTER", ...args)) === "OK");
 }
 
 async function scanAll(client: RespClient): Promise<string[]> {
@@ -121,16 +122,18 @@ long(scenario)("no write is lost while a database is pinned and unpinned", async
     const [writer, reader] = await Promise.all(
       [node, shards.nodes[(at + 1) % 4]!].map((each) => clientOf(each, 3)),
     );
+    // PINDB is refused while the database has keys in other slots, so all writers must often pause at once, also on a busy machine.
+    const pace = new Pace(40);
     for (let round = 0; !state.isOver; round++, state.rounds++) {
       const key = `${at}-${round}`;
       expect(await writer!.ask("SET", key, "1")).toBe("OK");
       expect(await reader!.ask("KEYS", key)).toEqual([key]);
       expect(await reader!.ask("GETDEL", key)).toBe("1");
-      await Bun.sleep(40);
+      await pace.pause();
     }
   };
   const change = async (): Promise<void> => {
-    for (; state.changes < sized({ quick: 20, long: 60 }) && !state.isOver; state.changes++)
+    for (; state.changes < 60 && !state.isOver; state.changes++)
       await changePins(shards.nodes[state.changes % 4]!, state.changes % 2 === 0 ? "PINDB" : "UNPINDB", "3");
   };
   await Promise.all(

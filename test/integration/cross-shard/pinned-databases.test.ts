@@ -122,7 +122,7 @@ long(scenario)("no write is lost while a database is pinned and unpinned", async
     const [writer, reader] = await Promise.all(
       [node, shards.nodes[(at + 1) % 4]!].map((each) => clientOf(each, 3)),
     );
-    // PINDB is refused while the database has keys in other slots, so all writers must often pause at once, also on a busy machine.
+    // PINDB is refused while the database has keys, so all writers must often pause at once, also on a busy machine.
     const pace = new Pace(40);
     for (let round = 0; !state.isOver; round++, state.rounds++) {
       const key = `${at}-${round}`;

@@ -115,7 +115,7 @@ export class VlotProcess {
     this.#child = this.#place.adopt(child);
   }
 
-  /** Starts the process and waits until it takes commands. */
+  /** Starts the process and waits until it answers. It may still load its data: see `untilLoaded`. */
   async start(extraFlags: readonly string[] = []): Promise<void> {
     this.launch(extraFlags);
     await until(`${this.name} answers`, async () => {
@@ -195,6 +195,14 @@ export class VlotProcess {
   /** One field of `info`; "" when there is none. */
   async field(name: string): Promise<string> {
     return (await this.info())?.get(name) ?? "";
+  }
+
+  /** Waits until the node has its data, which can need a leader. Until then, commands that do not wait for a leader get LOADING. */
+  async untilLoaded(): Promise<void> {
+    const info = async (): Promise<string> => String(await this.ask("INFO", "persistence"));
+    await until(`${this.name} has its data`, async () => (await info()).includes("\r\nloading:0\r\n"), {
+      progress: async () => /loading_loaded_bytes:\d+/.exec(await info().catch(String))?.[0] ?? "",
+    });
   }
 
   /** Waits until the node has applied the entry at `index`. */

@@ -60,6 +60,7 @@ if (redisCliPath !== null)
     expect(unconfirmed.output).toContain("Slots 7365 have left the lost shard");
     expect(await restore("--yes")).toMatchObject({ status: 0, errors: "" });
     await site.start(fresh);
+    await until("its data", async () => /^loading:0/m.test(await site.ask(fresh, "INFO", "persistence")));
     expect(await site.ask(fresh, "ACL", "USERS")).toBe("default\nrecent");
     const values = await Promise.all(keys.map((key) => site.ask(other, "GET", key)));
     expect(values).toEqual(["later", "saved", "later", "saved"]);

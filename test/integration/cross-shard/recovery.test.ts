@@ -139,6 +139,7 @@ async function rejoinsInDoubt(place: Place, role: "home" | "participant"): Promi
   await archived([lost]);
   await lost.kill();
   await survivor.start();
+  await survivor.untilLoaded();
   await Promise.all(writing);
 
   const port = freePorts(1)[0]!;

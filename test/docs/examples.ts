@@ -75,10 +75,13 @@ function replyForm(line: string): string {
 }
 
 function reportForm(line: string): string {
-  // A row of `vlot status` keeps its address, so that its node id is that of the right machine.
-  const address = /^\d+ +(\S+:\d+) /.exec(line)?.[1] ?? "";
+  // A node's row of `vlot status` keeps its address, so that its id is that of the right machine. A gateway's id can also be all
+  // digits, but its row continues with a version.
+  const address = /^\d+ +(\S+:\d+) +(?![ \d])/.exec(line)?.[1] ?? "";
   const form = line
     .replace(/does not answer \(.*?\)/, "does not answer")
+    // The version of a build with uncommitted changes.
+    .replace("-dirty)", ")")
     .replace(copied, "N")
     .replace(/\b[0-9a-f]{8,}\b|\d+(?:[.,]\d+)*(?: ?[kKMG]?B\b|[KMG]\b| (?:second|minute)s?\b)?/g, "N")
     .replace(/(N (?:log )?[a-z]+)s\b/g, "$1")

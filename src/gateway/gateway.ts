@@ -31,7 +31,7 @@ import { hasRemoteShards } from "../shard-state/sharded-cluster.ts";
 import { ClusterLinks, type ClusterLinksOptions } from "./cluster-links.ts";
 import { ClusterMap } from "./cluster-map.ts";
 import { HomeCalls } from "./home-calls.ts";
-import { refusedLogin } from "./join-addresses.ts";
+import { isRefusedLogin } from "./join-addresses.ts";
 import { Logins, type LoginsOptions } from "./logins.ts";
 import type { MemberView } from "./protocol.ts";
 import type { ShardWatch } from "./shard-watch.ts";
@@ -287,7 +287,7 @@ export class Gateway implements Forwarder {
 
   waitRefusal(): string {
     const { failure, home, isAgreed, joinProblem } = this.links;
-    if (refusedLogin.test(failure)) return gatewayErrors.loginRefused;
+    if (isRefusedLogin(failure)) return gatewayErrors.loginRefused;
     return joinProblem === "" || (isAgreed && home?.isLinked === true)
       ? errors.clusterDown
       : gatewayErrors.otherCluster;

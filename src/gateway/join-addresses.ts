@@ -9,6 +9,8 @@ import { addressesOf, findSharedNames } from "../node/membership/join-addresses.
 import type { Network } from "../peer/connection.ts";
 import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
 import { noNode } from "../raft/types.ts";
+import { gatewayErrors } from "../resp/gateway-errors.ts";
+import { linkErrors } from "../resp/link-errors.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import type { MemberView } from "./protocol.ts";
 
@@ -34,8 +36,15 @@ interface Seed {
 }
 
 const resolveIntervalMs = 1000;
-/** The failure of a link whose node has refused the gateway's user. */
-export const refusedLogin: RegExp = /^(WRONGPASS|NOAUTH|NOPERM) /;
+const credentialErrors = [gatewayErrors.clusterPassword, linkErrors.tokenRequired, linkErrors.notEncrypted];
+
+/** Whether a link has failed because the node wants another user, password, token or certificate from the gateway. */
+export function isRefusedLogin(failure: string): boolean {
+  return (
+    /^(WRONGPASS|NOAUTH|NOPERM|DENIED) /.test(failure) ||
+    credentialErrors.some((text) => failure.startsWith(text))
+  );
+}
 
 /** One for each `ClusterLinks`. */
 export class JoinAddresses {
@@ -113,7 +122,7 @@ export class JoinAddresses {
     const isPatient =
       !isMost(own) || clock.monotonicMs() - this.#firstAnswerMs < config.get("response-timeout");
     // An open cluster may have taken the address of one that refuses the gateway's login.
-    const isRefused = failures.filter((text) => refusedLogin.test(text)).length >= own.length;
+    const isRefused = failures.filter(isRefusedLogin).length >= own.length;
     if (!hasServed && (isRefused || (isOpen && isPatient))) return { kind: "wait", problem };
     this.#servedName ??= own[0]!.answer!.clusterName ?? "";
     this.#isConfirmed = isMost(own) || (own.length > 0 && own.every(({ answer }) => this.#isPinned(answer!)));

@@ -70,6 +70,15 @@ test("it does not serve an open cluster while most addresses refuse its login", 
   expect(statusOf(gateway)).toContain("NOAUTH");
 });
 
+test("with the nodes' own password, it reports a refused login, not a missing leader", () => {
+  const world = new GatewayWorld({
+    settings: { "cluster-user": "node", "cluster-password": "of-nodes" },
+  }).form();
+  const gateway = launch(world, ["an1", "an2"], { "gateway-user": "node", "gateway-password": "of-nodes" });
+  expect(world.talk(gateway).ask("GET key")[0]).toStartWith("-LOADING The nodes refuse this gateway's login");
+  expect(statusOf(gateway)).toContain("must not use the nodes' cluster-password");
+});
+
 test("it stops serving the only cluster that had answered, when another address disagrees", () => {
   const world = clusters();
   for (const machine of world.shards[0].machines) machine.kill();

@@ -3,6 +3,7 @@
 import type { Environment } from "../base/environment.ts";
 import { archiveIn, archiveLines, archiveSummary, type ArchiveSummary } from "../health/archive-view.ts";
 import { copiesIn, copyProblems, type CopiesView } from "../health/copy-rules.ts";
+import { loginAdvice, loginRefusal } from "../health/findings.ts";
 import { gatewayLinksIn, type GatewayView, gatewayViews, linkProblemOf } from "../health/gateway-view.ts";
 import {
   kindIn,
@@ -81,6 +82,7 @@ export async function status(args: readonly string[], env: Environment): Promise
       ? JSON.stringify({ nodes, archive, gateways: gatewayViews(nodes) }, null, 2)
       : textOf([nodes], archive),
   );
+  if (loginRefusal.test(nodes[0]?.problem ?? "")) console.error(loginAdvice);
   return isHealthy(nodes) ? 0 : 1;
 }
 

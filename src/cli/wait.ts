@@ -4,6 +4,7 @@ import type { Environment } from "../base/environment.ts";
 import { isLoopbackHost } from "../base/ip-address.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { loginAdvice, loginRefusal } from "../health/findings.ts";
 import { membersIn, type NamedMember } from "../health/member-roles.ts";
 import { optionsIn } from "../health/reply-values.ts";
 import type { ShardPlace } from "../health/shard-places.ts";
@@ -48,6 +49,7 @@ export async function wait(args: readonly string[], env: Environment): Promise<n
     if (!(await retries.next())) {
       const missing = ofLeader === null ? "not all shards have their slots" : "no leader";
       console.error(`vlot wait: ${missing} after ${seconds} s: ${problem}`);
+      if (loginRefusal.test(problem)) console.error(loginAdvice);
       return 1;
     }
   }

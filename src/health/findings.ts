@@ -316,7 +316,12 @@ function unresolvedTransactions(nodes: readonly NodeView[]): readonly Finding[] 
   });
 }
 
-const loginRefusal = /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR AUTH)/;
+/** Matches the errors with which a node refuses a subcommand's login. */
+export const loginRefusal: RegExp = /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR AUTH)/;
+
+/** What a subcommand advises after such an error. */
+export const loginAdvice =
+  "Give the cluster's token in VLOT_CLUSTER_TOKEN; or --password (or VLOT_REQUIREPASS), and --user for a user other than default.";
 
 /** The one finding when no node has told its state because of how it was asked, or no other node is known; otherwise null. */
 function accessProblem(nodes: readonly NodeView[]): Finding | null {
@@ -324,10 +329,7 @@ function accessProblem(nodes: readonly NodeView[]): Finding | null {
   const refusing = nodes.find(({ problem }) => loginRefusal.test(problem ?? ""));
   const [first] = nodes;
   if (refusing !== undefined)
-    return unknown(
-      refusing,
-      "Give the cluster's token in VLOT_CLUSTER_TOKEN; or --password (or VLOT_REQUIREPASS), and --user for a user other than default. The user needs INFO, CONFIG GET and CLUSTER.",
-    );
+    return unknown(refusing, `${loginAdvice} The user needs INFO, CONFIG GET and CLUSTER.`);
   if (first === undefined || !first.isAway) return null;
   const advice = tlsAdvice(first.problem ?? "");
   if (advice !== null) return unknown(first, advice);

@@ -31,5 +31,5 @@ export function durationText(seconds: number): string {
     const count = Math.round(seconds / length);
     if (seconds >= length * 0.99) return `${count} ${name}${count === 1 ? "" : "s"}`;
   }
-  return `${Math.round(seconds)} seconds`;
+  return Math.round(seconds) === 1 ? "1 second" : `${Math.round(seconds)} seconds`;
 }

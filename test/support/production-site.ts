@@ -71,10 +71,11 @@ export async function productionSite(place, choice) {
     runByUrl: (name, port, ...args) =>
       runVlot(place, [name, url(port), ...args, ...(choice.tls ? tlsFlags : [])]),
     /** The same without the login, or without TLS. */
-    runWithout: (what, name, port) =>
+    runWithout: (what, name, port, ...flags) =>
       runVlot(place, [
         name,
         `${host}:${port}`,
+        ...flags,
         ...(what === "login" && choice.tls ? ["--tls", ...tlsFlags] : []),
       ]),
     /** Logs in to the first machine's console; returns a function that posts to it. */

@@ -62,6 +62,8 @@ async function lookAt(site, choice) {
   expect(doctor.output).not.toContain("DOWN");
   expect(skip.errors).toContain("no node has halted");
   expect(noLogin.output).toMatch(/is unknown.*NOAUTH[^]*--password/);
+  for (const [name, ...flags] of [["status"], ["wait", "--timeout", "0"]])
+    expect((await site.runWithout("login", name, port, ...flags)).errors).toContain("VLOT_REQUIREPASS");
   expect(noTls.output).toContain(choice.tls ? "add --tls" : "--password");
   expect(noLogin.output + noTls.output).not.toMatch(/DOWN|systemctl/);
   const post = await site.openConsole();

@@ -141,6 +141,7 @@ class EntryReader {
   readonly #chains: readonly Chain[];
   /** The last listed entry before which no state can be restored; 0 for none. */
   #unrestorableIndex = 0;
+  #lastListedIndex = 0;
   /** The next entry is the last. */
   #entries: ArchivedEntry[] = [];
   /** The last entry that has been read; null after the end. */
@@ -169,6 +170,7 @@ class EntryReader {
 
   /** A command of this entry has been printed. */
   listed({ index }: ArchivedEntry): void {
+    this.#lastListedIndex = index;
     if (!this.#chains.some(({ start, end }) => start.last < index && index <= end.last + 1))
       this.#unrestorableIndex = index;
   }
@@ -177,7 +179,9 @@ class EntryReader {
     if (this.#unrestorableIndex === 0) return;
     const states = this.#chains.map(chainText).join(", and ") || "of no time";
     const text = `the state before index ${this.#unrestorableIndex} cannot be restored: shard ${this.history.shardId} has only the states ${states}`;
-    console.error(printable(`vlot log: ${text}`));
+    const hasLater = this.#lastListedIndex > this.#unrestorableIndex;
+    const later = hasLater ? ". This does not affect the shard's later commands in the list." : "";
+    console.error(printable(`vlot log: ${text}${later}`));
   }
 
   async fill(): Promise<void> {

@@ -47,7 +47,7 @@ interface DumpedKey {
 
 const batchKeysMax = 512;
 const batchBytesMax = 1024 * 1024;
-/** How many key names a dry run shows, and how many keys are named as too large. */
+/** How many keys each list of the summary names. */
 const shownKeysMax = 10;
 const longMax = 2n ** 63n - 1n;
 
@@ -87,8 +87,9 @@ export async function restoreKeys(options: KeyRestore): Promise<number> {
 class KeyRun {
   readonly #options: KeyRestore;
   readonly #counts = { matched: 0, written: 0, replaced: 0, kept: 0, expired: 0, oversized: 0 };
-  /** The first keys that a dry run would write, and the first that are too large. */
+  /** The first keys that a dry run would write, that are left unchanged, and that are too large. */
   readonly #examples: string[] = [];
+  readonly #kept: string[] = [];
   readonly #oversized: string[] = [];
   #payloadBytesMax = stringBytesMax;
   #related: RelatedRestore | null = null;
@@ -166,12 +167,16 @@ class KeyRun {
     const total = isComplete
       ? ` of ${counted(matched, "key", "keys")}`
       : ` ${written === 1 ? "key" : "keys"}`;
-    const more = written > this.#examples.length ? ", ..." : "";
     return [
       `${verb} ${written}${total} matching ${pattern}${isComplete ? "" : " before the error"}.`,
-      ...(this.#examples.length > 0 ? [`  ${this.#examples.join(", ")}${more}`] : []),
+      ...(this.#examples.length > 0 ? [`  ${namesText(this.#examples, written)}`] : []),
       ...(replaced > 0 ? [`Existing keys ${dryRun ? "to be " : ""}overwritten: ${replaced}.`] : []),
-      ...(kept > 0 ? [`Existing keys left unchanged: ${kept}. Use --replace to overwrite them.`] : []),
+      ...(kept > 0
+        ? [
+            `Existing keys left unchanged: ${kept}. Use --replace to overwrite them.`,
+            `  ${namesText(this.#kept, kept)}`,
+          ]
+        : []),
       ...(expired > 0 ? [`Keys left out because their TTL has passed: ${expired}.`] : []),
       ...(this.#related?.lines ?? []),
     ];
@@ -185,7 +190,7 @@ class KeyRun {
       this.#payloadBytesMax < stringBytesMax
         ? "Raise proto-max-bulk-len and client-query-buffer-limit on the cluster"
         : "Restore the whole source with --dir, and copy such a key in parts";
-    const names = `${this.#oversized.join(", ")}${count > shownKeysMax ? ", ..." : ""}`;
+    const names = namesText(this.#oversized, count);
     return [
       `left out ${counted(count, "key", "keys")} of more than ${this.#payloadBytesMax} bytes: ${names}. ${advice}.`,
     ];
@@ -218,14 +223,17 @@ class KeyRun {
         counts.written++;
         if (exists) counts.replaced++;
       };
+      const keep = (): void => {
+        if (counts.kept++ < shownKeysMax) this.#kept.push(shownKey(key));
+      };
       const answered = (reply: ReplyValue, isRepeated: boolean): void => {
         if (reply.kind !== "error") done();
         else if (!reply.text.startsWith("BUSYKEY")) refusals.push(refusal("RESTORE", key, reply.text));
         // The key did not exist just before, so the attempt with the unknown outcome has most likely created it.
         else if (isRepeated) done();
-        else counts.kept++;
+        else keep();
       };
-      if (exists && !replace) counts.kept++;
+      if (exists && !replace) keep();
       else if (dryRun) {
         done();
         if (this.#examples.length < shownKeysMax) this.#examples.push(shownKey(key));
@@ -246,6 +254,11 @@ class KeyRun {
     if (refusals.length === 0) await client.run(dbIndex, writes);
     if (refusals.length > 0) throw refusals[0];
   }
+}
+
+/** Lists the first names of `count` keys. */
+function namesText(names: readonly string[], count: number): string {
+  return `${names.join(", ")}${count > names.length ? ", ..." : ""}`;
 }
 
 const advice: readonly (readonly [code: string, text: string])[] = [

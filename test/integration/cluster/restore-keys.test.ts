@@ -75,7 +75,7 @@ scenario("matching keys come back with their TTLs, and refusals are explained", 
   await node.ask("SET", "u:2", "new");
 
   const rest =
-    "Existing keys left unchanged: 1. Use --replace to overwrite them.\nKeys left out because their TTL has passed: 2.\n";
+    "Existing keys left unchanged: 1. Use --replace to overwrite them.\n  'u:2'\nKeys left out because their TTL has passed: 2.\n";
   const dry = await restore(files, node, { pattern: "u:*", dryRun: true });
   expect(dry.output).toBe(`Would restore 2 of 5 keys matching u:*.\n  'u:1', 'u:ttl'\n${rest}`);
   expect(await node.ask("DBSIZE")).toBe(1);

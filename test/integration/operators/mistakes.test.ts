@@ -85,6 +85,7 @@ long(scenario)("vlot log warns of a command that --before cannot undo", async (p
   const { errors } = await runVlot(place, ["log", node.directory, "--command", "set"]);
   const index = Number(/the state before index (\d+) cannot be restored/.exec(errors)?.[1]);
   expect([(await restore(index)).status, (await restore(index + 1)).status]).toEqual([1, 0]);
+  expect(errors).toContain("This does not affect the shard's later commands");
   const deletion = await runVlot(place, ["log", node.directory, "--command", "del"]);
   expect(deletion.errors).toBe("");
   for (const word of deletion.output.split(" ", 2)) expect((await restore(word)).output).toContain(": 1 key");

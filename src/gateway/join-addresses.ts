@@ -36,14 +36,17 @@ interface Seed {
 }
 
 const resolveIntervalMs = 1000;
-const credentialErrors = [gatewayErrors.clusterPassword, linkErrors.tokenRequired, linkErrors.notEncrypted];
+const refusedUser = /^(WRONGPASS|NOAUTH|NOPERM) /;
+const credentialErrors = [
+  "DENIED ",
+  gatewayErrors.clusterPassword,
+  linkErrors.tokenRequired,
+  linkErrors.notEncrypted,
+];
 
 /** Whether a link has failed because the node wants another user, password, token or certificate from the gateway. */
 export function isRefusedLogin(failure: string): boolean {
-  return (
-    /^(WRONGPASS|NOAUTH|NOPERM|DENIED) /.test(failure) ||
-    credentialErrors.some((text) => failure.startsWith(text))
-  );
+  return refusedUser.test(failure) || credentialErrors.some((text) => failure.startsWith(text));
 }
 
 /** One for each `ClusterLinks`. */
@@ -122,7 +125,7 @@ export class JoinAddresses {
     const isPatient =
       !isMost(own) || clock.monotonicMs() - this.#firstAnswerMs < config.get("response-timeout");
     // An open cluster may have taken the address of one that refuses the gateway's login.
-    const isRefused = failures.filter(isRefusedLogin).length >= own.length;
+    const isRefused = failures.filter((text) => refusedUser.test(text)).length >= own.length;
     if (!hasServed && (isRefused || (isOpen && isPatient))) return { kind: "wait", problem };
     this.#servedName ??= own[0]!.answer!.clusterName ?? "";
     this.#isConfirmed = isMost(own) || (own.length > 0 && own.every(({ answer }) => this.#isPinned(answer!)));

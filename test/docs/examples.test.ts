@@ -20,3 +20,11 @@ test("a node's id is copied from the row with its address", () => {
 test("the version of a build with uncommitted changes matches", () => {
   expect(copiedFrom("vlot 0.18.0 (8b8e3ed28a96-dirty)", "vlot 0.18.0 (3a3d74eddb57)").size).toBe(0);
 });
+
+test("a report may say what it has waited for, but has no other extra line and no missing one", () => {
+  const waited = "Waiting for 10.1.0.1:6379: it has no link to 10.1.0.3:6379";
+  const done = "Restarted 3 nodes";
+  expect(copiedFrom(`${waited}\n${done}`, done).size).toBe(0);
+  expect(() => copiedFrom(waited, done)).toThrow("The page shows");
+  expect(() => copiedFrom(`${waited}\nWARNING: slow\n${done}`, done)).toThrow("The page shows");
+});

@@ -14,6 +14,9 @@ const copied =
 /** A command whose output has such a line exits with status 1. */
 const problem = /^(\(error\)|DOWN|RISK|vlot \w+:) /;
 
+/** A command prints such a line only if a step takes long, as it does on a busy machine. */
+const progress = /^Waiting for .+?: /;
+
 /** A command has one line, or a here-document that ends with END. */
 export function examplesIn({ lines }: CodeBlock): readonly Example[] {
   const texts = lines.join("\n").split(/^\$ /m).slice(1);
@@ -36,7 +39,8 @@ export function isRepeatable({ command }: Example): boolean {
 /**
  * Throws unless `output` is what the example shows. Returns the real value of each word that a reader would copy. A line `...` stands
  * for any lines. Replies of the server are compared exactly, except for ids. The reports of other commands may also differ in their
- * figures, in the order of their lines, in which node leads, and in why a node does not answer. `status` is null while the command runs.
+ * figures, in the order of their lines, in which node leads, in why a node does not answer, and in what they have waited for. `status` is
+ * null while the command runs.
  */
 export function requireShown(example: Example, output: string, status: number | null): Map<string, string> {
   const { command, shown } = example;
@@ -60,7 +64,7 @@ function compare({ command, shown }: Example, output: string): Map<string, strin
     if (isReply && at > 0 && !shown.includes("...")) return null;
     for (const [place, word] of (line.match(copied) ?? []).entries()) values.set(word, real[place] ?? word);
   }
-  return left.length === 0 || shown.includes("...") ? values : null;
+  return left.every((line) => !isReply && progress.test(line)) || shown.includes("...") ? values : null;
 }
 
 function linesOf(text: string): string[] {

@@ -118,8 +118,8 @@ function readSlowly(machine: VirtualMachine, readMs: number): void {
 }
 
 /** A follower that is off, and that will take some seconds to load its snapshot. */
-function clusterWithSlowLoader(seed: number): { world: VirtualWorld; loader: VirtualMachine } {
-  const world = compactingCluster(seed, 3);
+function clusterWithSlowLoader(seed: number, settings = {}): { world: VirtualWorld; loader: VirtualMachine } {
+  const world = compactingCluster(seed, 3, settings);
   const loader = world.machine(othersThan(world, leaderOf(world))[0] ?? "");
   fill(world, "large", 40, 70_000);
   world.settle();
@@ -152,21 +152,26 @@ long(test)(
 );
 
 // The one that is being loaded is of no use any more, and must not take the place of the newer one in the end.
-long(test)("redisraft #449, #519: the leader's snapshot comes in while a node loads its own", () => {
-  const { world, loader } = clusterWithSlowLoader(519);
-  fill(world, "large", 40, 300);
-  for (const { name } of world.running) compact(world, name);
-  loader.start();
-  world.runUntil("the leader's snapshot", () => receivedBy(loader) === 1);
-  const { appliedIndex } = loader.process!.node.diagnostics.digest();
-  for (let ms = 0; ms < 3000; ms += 50) {
-    world.run(50);
-    expect(appliedBy(world, loader.name)).toBeGreaterThanOrEqual(appliedIndex);
-  }
-  fill(world, "behind", 10);
-  expectAgreement(world);
-  expect(ask(world, loader.name, "RAFT.DEBUG COMPACT")).toBe("OK");
-});
+// From feature level 16 on, the leader normally waits until the node has loaded.
+for (const level of [15, 0])
+  long(test)(
+    `redisraft #449, #519: the leader's snapshot comes in while a node loads its own, with max-feature-level ${level}`,
+    () => {
+      const { world, loader } = clusterWithSlowLoader(519, { "max-feature-level": String(level) });
+      fill(world, "large", 40, 300);
+      for (const { name } of world.running) compact(world, name);
+      loader.start();
+      world.runUntil("the leader's snapshot", () => receivedBy(loader) === 1);
+      const { appliedIndex } = loader.process!.node.diagnostics.digest();
+      for (let ms = 0; ms < 3000; ms += 50) {
+        world.run(50);
+        expect(appliedBy(world, loader.name)).toBeGreaterThanOrEqual(appliedIndex);
+      }
+      fill(world, "behind", 10);
+      expectAgreement(world);
+      expect(ask(world, loader.name, "RAFT.DEBUG COMPACT")).toBe("OK");
+    },
+  );
 
 // Its own is given up then; what it was to cover is covered.
 long(test)(
@@ -185,8 +190,9 @@ long(test)(
     fill(world, "large", keys);
     for (const other of othersThan(world, name)) compact(world, other);
     world.network.heal();
+    // Its own snapshot never reaches the disk, so the leader's comes first.
+    meddle(world.machine(name), "making", (file) => ({ ...file, syncInBackground: () => undefined }));
     const answers = sendAll(world, name, "RAFT.DEBUG COMPACT");
-    // It lasts only a few milliseconds.
     const { node } = world.machine(name).process!;
     while (!node.snapshots.isSaving && answers.length === 0) world.run(1);
     expect([node.snapshots.isSaving, receivedBy(world.machine(name))]).toEqual([true, 0]);

@@ -131,6 +131,7 @@ const stages = [
     run: () => simulate([...flags, "--seeds", String(count)]),
   })),
   { name: "planted bugs", run: hunt },
+  { name: "protections", run: () => check(["test/jepsen/prove.ts"], withinRunner) },
   { name: "build", run: () => check(["build.ts"]) },
   {
     name: "scenarios",

@@ -80,6 +80,7 @@ test("the keys of a command have to be here", () => {
   const shard = shardWithout("far");
   const moved = `(error) MOVED ${keySlot("far")} 127.0.0.1:7000`;
   for (const line of ["GET far", "SET far 1", "SPUBLISH far hello"]) expect(shard.run(line)).toBe(moved);
+  expect(shard.serve(["GET", "far"])).toBe(moved);
   shard.isEncrypted = true;
   expect(shard.run("GET far")).toBe(`(error) MOVED ${keySlot("far")} 127.0.0.1:7443`);
   shard.isEncrypted = false;

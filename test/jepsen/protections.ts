@@ -20,7 +20,6 @@ const proxy = "jepsen/proxy.test.ts";
 const membership = "jepsen/membership.test.ts";
 const log = "jepsen/log.test.ts";
 const messages = "jepsen/messages.test.ts";
-const lies = "hostile/lies.test.ts";
 const strangers = "hostile/strangers.test.ts";
 const receivedEntries = "node/replica/received-entries.ts";
 
@@ -400,8 +399,8 @@ export const protections: readonly Protection[] = [
   {
     name: "bodies-unchecked",
     summary: "an entry that nobody could execute gets into the log",
-    testFile: lies,
-    title: "whatever a member says",
+    testFile: "node/replica/received-entries.test.ts",
+    title: "refuses commands that could not be executed",
     edits: [
       {
         file: receivedEntries,
@@ -447,6 +446,32 @@ export const protections: readonly Protection[] = [
         file: "storage/notes/note-file.ts",
         find: "  disk.rename(`${path}.new`, path);\n  disk.syncDirectory(directory);\n",
         replace: "  disk.rename(`${path}.new`, path);\n",
+      },
+    ],
+  },
+  {
+    name: "answer-by-slot-admission",
+    summary: "reads are answered for slots that went while they waited",
+    testFile: "commands/shards.test.ts",
+    title: "the keys of a command have to be here",
+    edits: [
+      {
+        file: "engine/execution.ts",
+        find: "this.#denialOf(call, user) ?? slotRefusalOf(this, call) ?? ",
+        replace: "this.#denialOf(call, user) ?? ",
+      },
+    ],
+  },
+  {
+    name: "write-sent-again-to-shard",
+    summary: "a command for another shard is sent once more when the answer is lost",
+    testFile: "forwarding/proxy-origin.test.ts",
+    title: "knows no outcome of writes when the link is lost",
+    edits: [
+      {
+        file: "forwarding/logged-outcomes.ts",
+        find: "this.#clients.conclude(client, ({ term }) => term === 0)",
+        replace: "this.#clients.conclude(client, () => false)",
       },
     ],
   },

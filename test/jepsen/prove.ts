@@ -26,7 +26,12 @@ function failureWithout(protection: Protection): string | null {
   const pattern = title.replaceAll(/[^\w ]/g, "\\$&");
   const run = Bun.spawnSync(
     [process.execPath, "test", ...runtimeArguments, join(testFolder, testFile), "-t", pattern],
-    { env: { ...process.env, ...environment }, stdout: "pipe", stderr: "pipe", timeout: limitMs },
+    {
+      env: { ...process.env, LONG_TESTS: "small", ...environment },
+      stdout: "pipe",
+      stderr: "pipe",
+      timeout: limitMs,
+    },
   );
   const output = `${run.stderr.toString()}\n${run.stdout.toString()}`;
   if (run.exitCode === 0 || (run.exitCode !== null && !output.includes("(fail)"))) return null;

@@ -214,6 +214,19 @@ export const snapshotProtections: readonly Protection[] = [
     edits: [{ file: "raft/message-fault.ts", find: "index > snapshotIndexMax || ", replace: nothing }],
   },
   {
+    name: "snapshot-keeps-other-log",
+    summary: "a follower that gets a snapshot keeps its own entries, though they are others",
+    testFile: "raft/paper-extensions.test.ts",
+    title: "usually the snapshot contains new information",
+    edits: [
+      {
+        file: "raft/install-snapshot.ts",
+        find: "return index > state.commitIndex && !state.log.matches(index, term);",
+        replace: "return index > state.commitIndex && index > state.log.lastIndex;",
+      },
+    ],
+  },
+  {
     name: "last-covered-entry-overwritten",
     summary: "a leader may have another entry where this node's snapshot ends",
     testFile: "raft/snapshots.test.ts",

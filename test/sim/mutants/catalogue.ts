@@ -497,17 +497,6 @@ const snapshots: readonly Mutant[] = [
     ],
   },
   {
-    name: "snapshot-keeps-other-log",
-    summary: "a follower that gets a snapshot keeps its own entries, though they are others",
-    edits: [
-      {
-        file: "raft/install-snapshot.ts",
-        find: "return index > state.commitIndex && !state.log.matches(index, term);",
-        replace: "return index > state.commitIndex && index > state.log.lastIndex;",
-      },
-    ],
-  },
-  {
     name: "snapshot-without-membership",
     summary: "a snapshot has the configuration of the one before it",
     edits: [

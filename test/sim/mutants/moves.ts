@@ -86,18 +86,6 @@ export const moves: readonly Mutant[] = [
     ],
   },
   {
-    name: "answer-by-slot-admission",
-    summary: "reads are answered for slots that went while they waited",
-    histories: "shards",
-    edits: [
-      {
-        file: "engine/execution.ts",
-        find: "this.#denialOf(call, user) ?? slotRefusalOf(this, call) ?? ",
-        replace: "this.#denialOf(call, user) ?? ",
-      },
-    ],
-  },
-  {
     name: "piece-in-doubt",
     summary:
       "the last piece is taken for arrived while another one may come in its place, and the move fails",
@@ -136,18 +124,6 @@ export const moves: readonly Mutant[] = [
         file: "keyspace/staging-upkeep.ts",
         find: "staging.removeSome(database, purgedPerEntryMax)",
         replace: "database !== null",
-      },
-    ],
-  },
-  {
-    name: "write-sent-again-to-shard",
-    summary: "a command for another shard is sent once more when the answer is lost",
-    histories: "shards",
-    edits: [
-      {
-        file: "forwarding/logged-outcomes.ts",
-        find: "this.#clients.conclude(client, ({ term }) => term === 0)",
-        replace: "this.#clients.conclude(client, () => false)",
       },
     ],
   },

@@ -13,6 +13,7 @@ export const releasedCommits = {
   level15: "3d20673f",
   level16: "97651443",
   level17: "8bfe94b8",
+  level18: "4a7ea144",
 };
 
 export function hasCommit(commit) {

@@ -3,6 +3,7 @@
 
 import type { Environment } from "../base/environment.ts";
 import { ConfigError, startExitStatus, usageError } from "../config/config-error.ts";
+import type { Config } from "../config/config.ts";
 import { keyPasswordIn } from "../config/secret-files.ts";
 import type { ClusterToken } from "../config/tokens.ts";
 import { systemClock } from "../platform/system-clock.ts";
@@ -72,6 +73,26 @@ export function encryptConnections(
 /** Encrypts connections to nodes with the cluster's tokens. With `isLogin` they prove the token, and so are an administrator's. */
 export function encryptByToken(tokens: readonly ClusterToken[], isLogin: boolean): void {
   toNodes = exitOf(new TokenContexts(tokens).exitSteps(isLogin));
+}
+
+/** The flags by which a subcommand connects with a node's certificates. */
+export function tlsFlagsOf(config: Config): ReadonlyMap<string, string> {
+  return new Map([
+    ["tls", ""],
+    ["cacert", config.get("tls-ca-cert-file")],
+    ["cacertdir", config.get("tls-ca-cert-dir")],
+    ["cert", config.get(`${clientPairOf(config)}-cert-file`)],
+    ["key", config.get(`${clientPairOf(config)}-key-file`)],
+  ]);
+}
+
+/** The password of the key in `tlsFlagsOf`. */
+export function keyPasswordVariableOf(config: Config): Environment {
+  return { VLOT_TLS_KEY_FILE_PASS: config.get(`${clientPairOf(config)}-key-file-pass`) };
+}
+
+function clientPairOf(config: Config): "tls" | "tls-client" {
+  return config.get("tls-client-cert-file") === "" ? "tls" : "tls-client";
 }
 
 function upgradeFor(flags: ReadonlyMap<string, string>, env: Environment): Upgrade {

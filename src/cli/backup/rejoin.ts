@@ -15,7 +15,7 @@ import { formatSlots, rangesOf } from "../../shard-state/slots.ts";
 import type { SlotFate } from "../../shard-state/takeover-plan.ts";
 import type { DataDirectory } from "../../storage/data-directory.ts";
 import { askNodeWithin } from "../ask-node.ts";
-import { encryptByToken, encryptConnections } from "../encryption.ts";
+import { encryptByToken, encryptConnections, keyPasswordVariableOf, tlsFlagsOf } from "../encryption.ts";
 import { addressArgument } from "../flags.ts";
 import { founderAddress, founderAt, sizeOf, stateOf } from "../founding.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
@@ -118,19 +118,8 @@ export async function rejoin(
 /** Connects as the new node will: with the token; or with the cluster password, and by TLS if the links between nodes use it. */
 function askAsNode(config: Config): AskNode {
   if (requiresToken(config)) encryptByToken(clusterTokensIn(config.get("cluster-token")), true);
-  else if (linkEncryptionOf(config) === "yes") {
-    const isOwnPair = config.get("tls-client-cert-file") !== "";
-    const flags = new Map([
-      ["tls", ""],
-      ["cacert", config.get("tls-ca-cert-file")],
-      ["cacertdir", config.get("tls-ca-cert-dir")],
-      ["cert", config.get(isOwnPair ? "tls-client-cert-file" : "tls-cert-file")],
-      ["key", config.get(isOwnPair ? "tls-client-key-file" : "tls-key-file")],
-    ]);
-    encryptConnections(flags, {
-      VLOT_TLS_KEY_FILE_PASS: config.get(isOwnPair ? "tls-client-key-file-pass" : "tls-key-file-pass"),
-    });
-  }
+  else if (linkEncryptionOf(config) === "yes")
+    encryptConnections(tlsFlagsOf(config), keyPasswordVariableOf(config));
   const credentials = credentialsOf(config);
   return async (address, args) => {
     const answer = await askNodeWithin(timeoutMs, addressArgument(address), credentials, args);

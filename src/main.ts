@@ -36,6 +36,7 @@ import { type Invocation, parseArguments, type Surroundings } from "./config/loa
 import { restartState } from "./config/restart-state.ts";
 import { startFiles } from "./config/start-files.ts";
 import { serveGateway } from "./serve-gateway.ts";
+import { deferHangUp } from "./server/restart/hang-up.ts";
 import { checkCommand } from "./server/restart/own-executable.ts";
 import { seedStringHash } from "./values/collections/string-hash.ts";
 import { hostLinkOf } from "./host/host-link.ts";
@@ -189,6 +190,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
   if (argv[0] === "help") return printHelp(helpText);
   if (argv[0] === updatePodsCommand)
     process.exit(await updatePods(argv[1], { wallMs: systemClock.wallMs, pause }));
+  if (restartState() !== null) deferHangUp();
   const host = hostLinkOf(argv);
   startFiles.inherit(env);
   const surroundings = {

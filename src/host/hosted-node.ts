@@ -57,6 +57,8 @@ export class HostedNode {
   /** The state that it has reported last; "" before it listens. */
   state = "";
   lastLine = "";
+  /** SIGHUP would end a node that has no handler yet, so it is sent when the node listens. */
+  #owesHangUp = false;
 
   constructor(options: HostedNodeOptions) {
     this.#options = options;
@@ -91,7 +93,8 @@ export class HostedNode {
 
   /** Forwards a signal. After one that stops the node, it is not restarted. */
   signal(name: "SIGHUP" | "SIGINT" | "SIGTERM"): void {
-    this.#child?.kill(name);
+    this.#owesHangUp = name === "SIGHUP" && !this.isListening;
+    if (!this.#owesHangUp) this.#child?.kill(name);
     if (name !== "SIGHUP") this.#stayStopped();
   }
 
@@ -149,6 +152,7 @@ export class HostedNode {
 
   #hear(text: string): void {
     this.isListening = true;
+    if (this.#owesHangUp) this.signal("SIGHUP");
     this.startFailure = "";
     for (const line of text.split("\n")) {
       if (line === "READY=1") {

@@ -143,6 +143,8 @@ export interface ProcessCalls {
   readonly runningImage: string;
   /** Restores the usual name, in process lists, of a process that was started from `runningImage`. */
   readonly nameProcess: () => void;
+  /** Sets the action of the signal with this number to SIG_IGN. */
+  readonly ignoreSignal: (signal: number) => void;
   /** Null where a node runs without a heartbeat thread. */
   readonly openHeartbeatCalls: (() => HeartbeatCalls) | null;
 }

@@ -62,5 +62,6 @@ export const portable: Platform = {
   hugePagesMode: () => "",
   runningImage: process.execPath,
   nameProcess: nothing,
+  ignoreSignal: posix.ignoreSignal,
   openHeartbeatCalls: null,
 };

@@ -8,6 +8,8 @@ import { systemFunctions, systemFunctionsWithErrno } from "./system-library.ts";
 
 const lockOperations = { shared: 1, exclusive: 2 } as const;
 const lockNonBlocking = 4;
+/** SIG_IGN. */
+const ignoreAction = 1;
 /** POLLOUT. */
 const canWrite = 4;
 /** A multiple of every page size in use, so what is aligned to it is aligned to pages. */
@@ -70,6 +72,12 @@ export function duplicateTo(fd: number, target: number): void {
 export function openFilesMax(): number | null {
   const library = openDescriptors();
   return typeof library === "string" ? null : library.getdtablesize();
+}
+
+/** See `ProcessCalls`. */
+export function ignoreSignal(signal: number): void {
+  const library = systemFunctions({ signal: { args: ["i32", "u64"], returns: "u64" } });
+  if (typeof library !== "string") library.signal(signal, ignoreAction);
 }
 
 /** Whether connecting a Unix socket of `type` to `address`, a `struct sockaddr_un`, is refused. */

@@ -31,7 +31,14 @@ export class LineOutput {
 
   /** Appends to a file, which is created if necessary. Throws the system's error. */
   static toFile(path: string): LineOutput {
-    return new LineOutput(openSync(path, isRead(path) ? withoutWaiting : "a"), false);
+    try {
+      return new LineOutput(openSync(path, isRead(path) ? withoutWaiting : "a"), false);
+    } catch (error) {
+      // A path such as /dev/stdout cannot be opened if it leads to a socket, or to another user's pipe.
+      const standard = [1, 2].map((fd) => new LineOutput(fd, true)).find((output) => output.isAt(path));
+      if (standard === undefined) throw error;
+      return standard;
+    }
   }
 
   /** Writes to what `fd` is open for, which may be shared with other processes: standard output is 1, standard error 2. */

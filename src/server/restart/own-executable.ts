@@ -17,6 +17,7 @@ import type { Config } from "../../config/config.ts";
 import { restartVariable } from "../../config/restart-state.ts";
 import { startFiles } from "../../config/start-files.ts";
 import { platform } from "../../platform/platform.ts";
+import { ignoreHangUp } from "./hang-up.ts";
 
 export const checkCommand = "check-restart";
 
@@ -83,6 +84,7 @@ export class OwnExecutable {
     const env = { ...startFiles.environmentWithoutFiles(), ...restartVariable(run, isInBackground) };
     logger.notice(`Restarting with ${this.#path}`);
     flushLog();
+    ignoreHangUp();
     try {
       return process.execve!(this.#path, args, env);
     } catch (error) {

@@ -6,6 +6,7 @@
 
 import { unreachable } from "./assert.ts";
 import { escapeControls } from "./control-characters.ts";
+import { withoutTokens } from "./hidden-tokens.ts";
 import { type Logger, type LogLevel, logLevels } from "./logger.ts";
 
 export type LogRole = "M" | "S" | "X";
@@ -68,7 +69,7 @@ export class LineLogger implements Logger {
   lineOf(level: LogLevel, message: string): string {
     const time = formatTime(this.#wallMs(), this.#isUtc);
     // One message is one line, whatever a client put into a name that is logged.
-    const text = escapeControls(message);
+    const text = escapeControls(withoutTokens(message));
     return `${this.#pid}:${this.role} ${time} ${markOf(level)} ${text}\n`;
   }
 }

@@ -11,7 +11,7 @@ import {
 } from "../config/tokens.ts";
 import { passwordHash } from "../engine/permissions/password.ts";
 import { defaultUserName } from "../engine/permissions/user.ts";
-import { optionsIn } from "../health/reply-values.ts";
+import { optionsIn, textOf } from "../health/reply-values.ts";
 import { fillRandom } from "../platform/system-random.ts";
 import { tokenAuthorityOf, type TokenKey } from "../tls/token-authority.ts";
 import { ClusterError, RefusalError, RoutedClient } from "./backup/routed-client.ts";
@@ -32,7 +32,7 @@ const usage = `Usage: vlot token                    print a new token for cluste
 Whoever has the cluster's token is an administrator, and can act as a node. --gateway and --ca need it. A gateway's token is revoked by
 deleting its user.
 
-  --name       name of the gateway's user (default: gateway- and random digits); an existing user of that name gets another password
+  --name       name of the gateway's user (default: gateway- and random digits). Earlier tokens of that user stay valid, unless it is off
 
 ${connectionUsage}`;
 
@@ -78,13 +78,23 @@ async function addGateway(target: NodeTarget, { id, publicKey }: TokenKey, user:
   const ids = optionsIn(known).get("cluster-token")?.split(",");
   if (ids !== undefined && !ids.includes(id))
     throw new ClusterError(`${formatAddress(target.address)} does not have the token with the id ${id} yet`);
-  const args = ["ACL", "SETUSER", user, "on", `#${passwordHash(password)}`, "+raft.gateway"];
+  // The passwords of a user that is off are those of revoked tokens. A user that is on gets no `on`, which could undo a revocation meanwhile.
+  const enabling = (await isEnabled(client, user)) ? [] : ["resetpass", "on"];
+  const args = ["ACL", "SETUSER", user, ...enabling, `#${passwordHash(password)}`, "+raft.gateway"];
   const { reply } = await client.ask(user, args);
   client.close();
   if (reply.kind === "error") throw new RefusalError(args, reply.text);
   console.log(gatewayTokenText({ id, publicKey, password, user }));
   console.error(`This token logs in as the user ${user}. To revoke it: ACL DELUSER ${user}`);
   return 0;
+}
+
+async function isEnabled(client: RoutedClient, user: string): Promise<boolean> {
+  const args = ["ACL", "GETUSER", user];
+  const { reply } = await client.ask(user, args);
+  if (reply.kind === "error") throw new RefusalError(args, reply.text);
+  const flags = reply.kind === "array" ? reply.items[1] : undefined;
+  return flags?.kind === "array" && flags.items.some((flag) => textOf(flag) === "on");
 }
 
 function newSecret(byteCount: number): Buffer {

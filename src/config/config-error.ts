@@ -1,5 +1,7 @@
 // The error of everything that an operator can get wrong before the server runs.
 
+import { withoutTokens } from "../base/hidden-tokens.ts";
+
 /** Status of the process when the command line is wrong. */
 export const usageExitStatus = 2;
 /** Status of the process when it cannot start with what the file or the environment says. */
@@ -34,7 +36,7 @@ export class ConfigError extends Error {
   readonly exitStatus: number;
 
   constructor(code: ConfigErrorCode, message: string, exitStatus: number, cause?: unknown) {
-    super(message, cause === undefined ? {} : { cause });
+    super(withoutTokens(message), cause === undefined ? {} : { cause });
     this.code = code;
     this.exitStatus = exitStatus;
   }

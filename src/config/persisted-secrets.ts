@@ -53,7 +53,7 @@ function writeSecret(path: string, secret: string, config: Config): string | nul
       );
     });
     if (isShared) return "also holds another secret: give each its own file";
-    replaceFile(target, `${secret}\n`);
+    replaceFile(target, `${secret}\n`, true);
     return null;
   } catch (error) {
     return `cannot be written (${messageOf(error)}): put the new one there`;

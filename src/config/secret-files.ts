@@ -63,12 +63,24 @@ export function readSecretFile(path: string, place: string, files: Configuration
   try {
     text = files.read(path, readBytesMax);
   } catch (cause) {
+    if (mayBeSecret(path, cause))
+      throw badFile(
+        place,
+        "there is no such file. Give the path of a file, and not the secret itself",
+        cause,
+      );
     throw badFile(place, `cannot read the secret from '${path}': ${messageOf(cause)}`, cause);
   }
   const secret = withoutMark(text).replace(/\r?\n$/, "");
   const problem = problemOfSecret(secret);
   if (problem !== null) throw badFile(place, `'${path}' ${problem}`);
   return secret;
+}
+
+/** Whether the secret itself may have been given in the place of its file. One in base64 can begin with a slash. */
+function mayBeSecret(path: string, cause: unknown): boolean {
+  const looksLikePath = /^(\.{1,2}|\/[A-Z]?[a-z_.-]+)\//.test(path);
+  return !looksLikePath && /^(ENOENT|ENAMETOOLONG)/.test(messageOf(cause));
 }
 
 /** For subcommands: the bytes of the file that `<variable>_FILE` names; undefined if that is not set, or `variable` is. Throws ConfigError. */

@@ -87,10 +87,13 @@ function orElse<Found>(nothing: Found, look: () => Found): Found {
   }
 }
 
-/** Replaces a file so that a crash leaves the old one or the new one, and keeps its mode. Throws what the system says. */
-export function replaceFile(path: string, text: string): void {
+/**
+ * Replaces a file so that a crash leaves the old one or the new one. It keeps its mode, but with `hasSecret` only its owner has access.
+ * Throws what the system says.
+ */
+export function replaceFile(path: string, text: string, hasSecret = false): void {
   const temporary = `${path}.${process.pid}.tmp`;
-  const mode = (statSync(path, { throwIfNoEntry: false })?.mode ?? newFileMode) & 0o777;
+  const mode = (statSync(path, { throwIfNoEntry: false })?.mode ?? newFileMode) & (hasSecret ? 0o700 : 0o777);
   try {
     const file = openSync(temporary, "w", mode);
     try {

@@ -84,6 +84,11 @@ export function gatewayTokenIn(text: string): GatewayToken | null {
   };
 }
 
+/** Whether the login has the form of those in gateway tokens. */
+export function isGatewayTokenLogin(user: string, password: string): boolean {
+  return user !== "default" && password.length === 2 * gatewayPasswordBytes && /^[0-9a-f]+$/.test(password);
+}
+
 /** Bytes for one purpose, which tell nothing about the token or about those for another purpose. */
 export function derived(
   { secret }: Pick<ClusterToken, "secret">,

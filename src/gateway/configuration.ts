@@ -1,6 +1,7 @@
 // CONFIG GET and CONFIG SET on a gateway. Its own options are its own, and all others are those of the cluster.
 
 import { bytesOf } from "../base/byte-strings.ts";
+import { logSetSecrets } from "../commands/server/secret-options.ts";
 import { isGatewayOption } from "../config/gateway-role.ts";
 import { findOption } from "../config/options.ts";
 import type { LocalContext } from "../engine/context.ts";
@@ -42,7 +43,7 @@ export function runConfigSet(
   context: LocalContext,
   args: readonly string[],
 ): void {
-  const { client, config, reply } = context;
+  const { client, config, reply, server } = context;
   const planned = config.plan(args.slice(2));
   if (typeof planned === "string") return reply.error(planned);
   const { own = [], other = [] } = Object.groupBy(pairsOf(args.slice(2)), ([name]) =>
@@ -50,8 +51,9 @@ export function runConfigSet(
   );
   const setOwn = (out: Reply): void => {
     const error = own.length === 0 ? null : config.set(own.flat());
-    if (error === null) out.ok();
-    else out.error(error);
+    if (error !== null) return out.error(error);
+    logSetSecrets({ client, config, server }, own.flat());
+    out.ok();
   };
   if (other.length === 0) return setOwn(reply);
   const later = client.answerLater();

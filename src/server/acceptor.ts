@@ -94,25 +94,24 @@ export class Acceptor {
 
   /** Returns the new client, or the error reply that refuses the connection. `mayBeNode`: it may be let in as a guest. */
   admit(socket: ClientSocket, mayBeNode: boolean): Client | string {
-    const { config, housekeeping, clientsPossible, security } = this.#options;
+    const { config, housekeeping, clientsPossible } = this.#options;
     const { access, statistics } = this.#server;
     housekeeping.wake();
     statistics.connectionsReceived++;
     const { encryption } = socket;
     const hasToken = encryption?.tokenId !== undefined && encryption.isCertified;
-    const lacksCertificate =
-      encryption?.tokenId !== undefined && !hasToken && security?.needsCertificate === true;
-    const refusal = lacksCertificate
-      ? linkErrors.certificateRequired
-      : refusalOf(socket.remoteAddress ?? unknownHost, {
-          clientCount: this.#placesTaken - this.guestCount,
-          clientCountMax: this.clientCountMax,
-          loopbackOnly:
-            config.get("protected-mode") &&
-            !access.passwordRequired &&
-            socket.unixPath === undefined &&
-            !hasToken,
-        });
+    const refusal =
+      encryption?.lacksCertificate === true
+        ? linkErrors.certificateRequired
+        : refusalOf(socket.remoteAddress ?? unknownHost, {
+            clientCount: this.#placesTaken - this.guestCount,
+            clientCountMax: this.clientCountMax,
+            loopbackOnly:
+              config.get("protected-mode") &&
+              !access.passwordRequired &&
+              socket.unixPath === undefined &&
+              !hasToken,
+          });
     const mayBecomeLink = refusal === errors.maxClients || config.get("cluster-token") !== "";
     const isGuest = mayBeNode && mayBecomeLink && this.guestCount < guestsFor(clientsPossible);
     if (refusal === null || isGuest) return this.#server.adopt(socket, refusal);

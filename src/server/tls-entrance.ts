@@ -39,6 +39,7 @@ interface Newcomer {
   readonly timer: Timer;
   /** Set if the handshake uses the keys of a token. */
   readonly tokenId?: string | undefined;
+  readonly isOnTlsPort: boolean;
   /** What has arrived of the ClientHello, while the choice of the keys waits for all of it. */
   hello?: Buffer;
 }
@@ -84,7 +85,7 @@ export class TlsEntrance {
   get listenerHandlers(): SocketHandler<Client | null> {
     return {
       open: (socket) => void this.#begin(socket, true),
-      data: (socket, chunk) => this.#received(socket, chunk, true),
+      data: (socket, chunk) => this.#received(socket, chunk),
       end: (socket) => void (this.#newcomers.has(socket) && socket.terminate()),
       close: (socket) => this.#drop(socket, null),
     };
@@ -103,7 +104,7 @@ export class TlsEntrance {
     }
     if (!this.#begin(socket, false)) return null;
     return {
-      data: (chunk) => this.#received(socket, chunk, false),
+      data: (chunk) => this.#received(socket, chunk),
       drain: () => undefined,
       closed: () => this.#drop(socket, null),
     };
@@ -117,7 +118,11 @@ export class TlsEntrance {
       socket.terminate();
       return false;
     }
-    this.#admit(socket, { address: endpointOf(host, socket.remotePort), hello: Buffer.alloc(0) });
+    this.#admit(socket, {
+      address: endpointOf(host, socket.remotePort),
+      isOnTlsPort,
+      hello: Buffer.alloc(0),
+    });
     return true;
   }
 
@@ -130,12 +135,13 @@ export class TlsEntrance {
   }
 
   /** The runtime also passes the packets of a socket that has been upgraded. */
-  #received(socket: ClientConnection, chunk: Uint8Array, isOnTlsPort: boolean): void {
+  #received(socket: ClientConnection, chunk: Uint8Array): void {
     const newcomer = this.#newcomers.get(socket);
     if (newcomer?.hello === undefined) return;
     const hello = Buffer.concat([newcomer.hello, chunk]);
     newcomer.hello = hello;
     if (isPartOfRecord(hello)) return;
+    const { isOnTlsPort } = newcomer;
     const askedId = tokenIdIn(hello);
     const entrance = this.#options.security.entranceFor(askedId, isOnTlsPort);
     if (entrance === null) {
@@ -150,7 +156,7 @@ export class TlsEntrance {
     const { tokenId, upgrade } = entrance;
     if (tokenId !== undefined && askedId !== tokenId)
       this.#tell(newcomer.address, otherTokenFault(askedId!, tokenId));
-    this.#upgrading = { address: newcomer.address, tokenId };
+    this.#upgrading = { address: newcomer.address, isOnTlsPort, tokenId };
     try {
       this.#admitUpgraded(acceptHandshake(socket, upgrade, this.#handlers, { data: null, received: hello }));
     } finally {
@@ -169,7 +175,7 @@ export class TlsEntrance {
     // Bun's types do not say it: there may be none.
     const certificate: X509Certificate | undefined = isDone ? socket.getPeerX509Certificate() : undefined;
     const isCertified = certificate !== undefined && socket.authorized;
-    const tokenId = this.#newcomers.get(socket)?.tokenId;
+    const { isOnTlsPort = true, tokenId } = this.#newcomers.get(socket) ?? {};
     const { opened, security } = this.#options;
     const isWelcome =
       tokenId === undefined
@@ -183,7 +189,8 @@ export class TlsEntrance {
     this.#drop(socket, null);
     // The client sends the last message of the handshake, and no reply would carry its ACK before the first command.
     acknowledgeNow(socket);
-    if (tokenId !== undefined) opened(socket, { isCertified, userNames: [], tokenId });
+    const lacksCertificate = isOnTlsPort && !security.isWelcome(false, isCertified);
+    if (tokenId !== undefined) opened(socket, { isCertified, lacksCertificate, userNames: [], tokenId });
     else opened(socket, { isCertified, userNames: isCertified ? security.usersNamedBy(certificate) : [] });
   }
 

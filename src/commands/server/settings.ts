@@ -13,6 +13,7 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { type Command, dataCommand, type Forwarded } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { nodePasswordCommand, setDefaultPassword } from "./default-password.ts";
+import { logSetSecrets } from "./secret-options.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import type { ShardsPort } from "../../engine/ports/shards-port.ts";
 
@@ -58,9 +59,12 @@ export function forwardedSet(context: LocalContext, given: readonly string[]): F
   if (sharedPasswordOf(context, planned) !== undefined) return null;
   return {
     args: settingsArgs(planned.shared),
-    answer({ client }, encoded) {
-      if (isOk(encoded)) planned.setOwn();
-      client.pass(encoded);
+    answer(answered, encoded) {
+      if (isOk(encoded)) {
+        planned.setOwn();
+        logSetSecrets(answered, given);
+      }
+      answered.client.pass(encoded);
     },
   };
 }
@@ -79,7 +83,7 @@ export function runSet(
   given: readonly string[],
   { shards, inWords }: SetOptions,
 ): void {
-  const { reply, client, cluster, config } = context;
+  const { reply, client, cluster, config, server } = context;
   const planned = config.plan(given);
   if (typeof planned === "string") return reply.error(inWords?.(planned) ?? planned);
   // While the log is being read, the node cannot pass anything on to its cluster.
@@ -89,12 +93,14 @@ export function runSet(
   const password = sharedPasswordOf(context, planned);
   if (!isShared && password === undefined) {
     config.set(given);
+    logSetSecrets(context, given);
     return reply.ok();
   }
   const answer = outcomeLater(client);
   const setOwn = (error: string | null): void => {
     if (error === null && isShared) planned.setOwn();
     else if (error === null) config.set(given);
+    if (error === null) logSetSecrets({ client, config, server }, given);
     answer(error);
   };
   const setShared = (error: string | null): void => {

@@ -148,6 +148,8 @@ export interface Encryption {
   readonly isCertified: boolean;
   /** The id of the cluster token whose keys the connection uses. */
   readonly tokenId?: string;
+  /** Its port requires a certificate, and it has only named a token, as a gateway does. */
+  readonly lacksCertificate?: boolean;
   /** The user names in the client's certificate. The first one that exists is logged in without a password. */
   readonly userNames: readonly string[];
 }

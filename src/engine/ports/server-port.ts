@@ -1,5 +1,6 @@
 // The process as a local command sees it. The server implements this port.
 
+import type { Logger } from "../../base/logger.ts";
 import type { ClientLink } from "../../shard-state/client-address.ts";
 import type { DenialLog } from "../permissions/denial-log.ts";
 import type { User } from "../permissions/user.ts";
@@ -13,6 +14,7 @@ import type { SliceScheduler } from "../../base/slice-scheduler.ts";
 
 /** This process as a command may see and steer it. */
 export interface ServerPort {
+  readonly logger: Logger;
   /** Oldest first. */
   readonly clients: Iterable<ClientPort>;
   clientById(id: number): ClientPort | undefined;

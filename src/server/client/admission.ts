@@ -5,6 +5,7 @@
 // other refused connections are guests too: one may still prove the token, or be a gateway's.
 
 import type { Logger } from "../../base/logger.ts";
+import { isGatewayTokenLogin } from "../../config/tokens.ts";
 import type { Encryption } from "../../engine/ports/client-port.ts";
 import { errors } from "../../resp/errors.ts";
 
@@ -31,7 +32,15 @@ export function guestsFor(clientsPossible: number): number {
 }
 
 /** Whether a guest with this refusal may send the command: one with which a link begins. */
-export function isForGuests(command: string, refusal: string, encryption: Encryption | null): boolean {
+export function isForGuests(
+  args: readonly string[],
+  refusal: string,
+  encryption: Encryption | null,
+): boolean {
+  const [command = "", user = "", password = ""] = args;
+  // A client's password must not open a gateway's link in place of a certificate.
+  if (encryption?.lacksCertificate === true && /^auth$/i.test(command))
+    return isGatewayTokenLogin(user, password);
   const mayLink = refusal === errors.maxClients || encryption?.tokenId !== undefined;
   return mayLink && /^(?:auth|raft\.peer|raft\.gateway)$/i.test(command);
 }

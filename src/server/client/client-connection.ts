@@ -11,8 +11,7 @@
 // While input is held up and more than a little of it has piled up, the socket is paused, so that TCP slows the sender. The socket of
 // a blocked client is never paused: the node would not notice a disconnect, and would pop the next element for a client that has gone.
 
-import { argumentsOf, type GivenArguments, releaseArguments } from "../../base/argument-views.ts";
-import { asString } from "../../base/byte-range.ts";
+import { argumentsOf, type GivenArguments, releaseArguments, stringsOf } from "../../base/argument-views.ts";
 import type { Timer } from "../../base/clock.ts";
 import { platform } from "../../platform/platform.ts";
 import { errors } from "../../resp/errors.ts";
@@ -232,8 +231,7 @@ export class ClientConnection {
       if (this.#out.isFull || !this.pace.allowsMore(pendingCount(this.client))) return false;
       const args = this.#waiting.length === 0 ? this.#parse() : this.#waiting.shift()!;
       if (args === null) return this.#parser.error === null && this.#out.mode !== "skip";
-      if (this.#refusal !== null && !this.#admitsGuest(asString(argumentsOf(args)[0]!), this.#refusal))
-        return false;
+      if (this.#refusal !== null && !this.#admitsGuest(stringsOf(args), this.#refusal)) return false;
       if (!this.#host.dispatcher.dispatch(this.client, args)) {
         this.#waiting.unshift(args);
         return false;
@@ -353,9 +351,9 @@ export class ClientConnection {
     return this.#refusal !== null;
   }
 
-  #admitsGuest(command: string, refusal: string): boolean {
-    if (isForGuests(command, refusal, this.client.encryption)) return true;
-    if (refusal === errors.protectedMode && /^raft\./i.test(command)) this.client.access.noteMissingToken();
+  #admitsGuest(args: readonly string[], refusal: string): boolean {
+    if (isForGuests(args, refusal, this.client.encryption)) return true;
+    if (refusal === errors.protectedMode && /^raft\./i.test(args[0]!)) this.client.access.noteMissingToken();
     this.turnAway();
     return false;
   }

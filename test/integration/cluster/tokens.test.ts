@@ -4,6 +4,7 @@ import { expect } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gatewayTokenIn } from "../../../src/config/tokens.ts";
+import { isForGuests } from "../../../src/server/client/admission.ts";
 import { TestAuthority } from "../../support/certificates.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { ExactCounters } from "../../support/exact-counters.ts";
@@ -98,6 +99,9 @@ scenario("a mistyped token, and a token of the other kind, are refused at the st
   const gateway = ["--role", "gateway", "--join", member.address];
   for (const [flags, reason] of [
     [["--cluster-token", token.slice(0, -1)], "its checksum is wrong"],
+    [["--cluster-token-file", token], "not the secret itself"],
+    [["--requirepass-file", token.slice(13)], "not the secret itself"],
+    [["--port", token], "'vlot_cluster_...' is not valid"],
     [["--cluster-token", ofGateway], "this is a gateway-token"],
     [["--gateway-token", ofGateway], "a node needs the cluster-token"],
     [[...gateway, "--gateway-token", token], "this is a cluster-token"],
@@ -135,8 +139,20 @@ scenario("a gateway's token reads no key, and ends with its user", async (place)
     "-NOPERM",
     "-NOPERM",
   ]);
+  await gatewayFlags(place, node, token, "--name", "gw");
+  expect(await client.ask("AUTH", "gw", own)).toBe("OK");
+  expect(await node.ask("ACL", "SETUSER", "gw", "off")).toBe("OK");
+  const successor = await startGateway(place, [node], await gatewayFlags(place, node, token, "--name", "gw"));
+  expect(await client.ask("AUTH", "gw", own)).toStartWith("-WRONGPASS");
+  await until("the revoked gateway to lose its link", async () => !(await isReady(gateway)));
   expect(await node.ask("ACL", "DELUSER", "gw")).toBe(1);
-  await until("the gateway to lose its link", async () => !(await isReady(gateway)));
+  await until("the gateway to lose its link", async () => !(await isReady(successor)));
+
+  await setOn(node, "cluster-token", newToken());
+  const [, id] = await node.ask("CONFIG", "GET", "cluster-token");
+  expect(node.log).toMatch(
+    new RegExp(`user 'default' at 127.0.0.1:\\d+ has set cluster-token to the id ${id}`),
+  );
 });
 
 scenario(
@@ -215,6 +231,35 @@ scenario(
     expect(asUser.output + asUser.errors).toContain("only clients with a certificate");
   },
 );
+
+scenario("on tls-port, only a token replaces a client's certificate", async (place) => {
+  const token = newToken();
+  const [tlsPort] = freePorts(1);
+  const flags = [
+    ...new TestAuthority(place).flags(),
+    "--tls-port",
+    String(tlsPort),
+    "--init",
+    "--requirepass",
+    password,
+  ];
+  const node = new VlotProcess(place, {
+    name: "node",
+    port: freePorts(1)[0],
+    flags,
+    password,
+    env: withToken(token),
+  });
+  await node.start();
+  const address = `127.0.0.1:${tlsPort}`;
+  // With a password, the command names the token and does not prove it.
+  const asUser = await runVlot(place, ["cli", address, "--password", password, "PING"], withToken(token));
+  expect(asUser.output + asUser.errors).toContain("only clients with a certificate");
+  await startGateway(place, [{ address }], await gatewayFlags(place, { address }, token));
+  const guest = { tokenId: "id", lacksCertificate: true };
+  for (const login of [[password], ["default", password], ["shop", password]])
+    expect(isForGuests(["AUTH", ...login], "", guest)).toBeFalse();
+});
 
 /** The nodes change one after the other, and leadership moves after each, while a gateway's clients count. */
 async function roll({ cluster, counters }, ...pairs) {

@@ -11,6 +11,7 @@ x-options: &options
   VLOT_BOOTSTRAP_EXPECT: "3"
   VLOT_FOLLOWER_MODE: standalone
   VLOT_CLUSTER_ENABLED: "no"
+  VLOT_AUTO_STANDALONE: "yes"
   # Half of mem_limit.
   VLOT_MAXMEMORY: 512mb
 

@@ -33,7 +33,7 @@ const gatewayNames: ReadonlySet<string> = new Set<OptionName>([
     "leader-wait-timeout",
     "shutdown-drain-timeout",
   ] as const),
-  ...(["standalone", "follower-mode", "follower-proxy"] as const),
+  ...(["standalone", "auto-standalone", "follower-mode", "follower-proxy"] as const),
 ]);
 
 /** A gateway could not prove to the nodes which certificate its client has shown. */
@@ -55,7 +55,9 @@ export function applyRole(config: Config): string | null {
       : null;
   if (config.get("join").length === 0)
     return "a gateway needs the address of at least one node: add --join host:port";
-  const foreign = options.find((row) => !isGatewayOption(row) && isGiven(config, row.name));
+  const foreign = options.find(
+    (row) => !isGatewayOption(row) && row.name !== "dir" && isGiven(config, row.name),
+  );
   if (foreign !== undefined)
     return `${foreign.name} (${config.origin(foreign.name).detail}) is not an option of a gateway: ${adviceFor(foreign.name)}`;
   if (!config.get("standalone") && config.origin("standalone").kind !== "default")
@@ -63,15 +65,21 @@ export function applyRole(config: Config): string | null {
   return config.load("standalone", "yes", config.origin("role"));
 }
 
-/** Container images set `dir` in the environment, whatever they run. */
+/**
+ * Where a gateway remembers its cluster's members; null for nowhere. `dir` is not among a gateway's options, because CONFIG GET shows that of a
+ * node, and CONFIG REWRITE must not write it: versions up to 0.18 accept it only in the environment.
+ */
+export function gatewayDirectoryOf(config: Config): string | null {
+  return isGiven(config, "dir") ? config.get("dir") : null;
+}
+
 function isGiven(config: Config, name: OptionName): boolean {
-  const { kind } = config.origin(name);
-  return kind !== "default" && !(name === "dir" && kind === "environment");
+  return config.origin(name).kind !== "default";
 }
 
 function adviceFor(name: string): string {
   if (name.startsWith("requirepass")) return "its clients log in as the users of the cluster";
   if (name.startsWith("cluster-token")) return "it gets a gateway-token, which `vlot token --gateway` makes";
   if (/^cluster-(user|password)/.test(name)) return "it logs in with gateway-user and gateway-password";
-  return name === "dir" ? "it stores nothing" : "remove it, or set it on the nodes";
+  return "remove it, or set it on the nodes";
 }

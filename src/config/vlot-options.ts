@@ -67,7 +67,7 @@ export const vlotOptions = [
       values: ["node", "witness", "gateway"],
       default: "node",
       when: "start",
-      help: "node stores data as a member of a cluster. witness is a voter that stores only the end of the log, so that a small machine can be the third beside two data nodes; it redirects clients. gateway stores nothing: it runs beside an application and forwards its commands to the cluster that join names, so that its connections survive the failure of any node.",
+      help: "node stores data as a member of a cluster. witness is a voter that stores only the end of the log, so that a small machine can be the third beside two data nodes; it redirects clients. gateway stores no data: it runs beside an application and forwards its commands to the cluster that join names, so that its connections survive the failure of any node.",
     },
     {
       name: "witness-log-size",
@@ -274,6 +274,13 @@ export const vlotOptions = [
       default: "no",
       when: "start",
       help: "Makes the cluster look like one standalone Redis; recommended for applications. It implies follower-mode standalone and cluster-enabled no, and gives only errors that clients of a single Redis know. Without a majority, a blocked command waits until its own timeout, a command that may have been executed waits for its outcome, and other commands get LOADING after leader-wait-timeout. Use the same value on all nodes.",
+    },
+    {
+      name: "auto-standalone",
+      type: "boolean",
+      default: "no",
+      when: "start",
+      help: "Implies standalone yes for a node with follower-mode standalone and cluster-enabled no, unless standalone is given. The container image sets it, so that you can override any of those options.",
     },
     {
       name: "follower-mode",

@@ -75,7 +75,7 @@ export class Server implements ServerPort, ClientHost {
   readonly dispatcher: Dispatcher;
   readonly requestLimits: RequestLimits;
   readonly followerMode: () => FollowerMode;
-  readonly isStandalone: boolean;
+  readonly isStandalone: () => boolean;
   readonly outputLimits: () => BufferLimits;
   readonly queryBufferBytesMax: () => number;
   readonly messaging: Messaging;
@@ -129,7 +129,7 @@ export class Server implements ServerPort, ClientHost {
     this.requestLimits = { maxBulkBytes: config.get("proto-max-bulk-len") };
     this.statistics.latencyTracked = config.get("latency-tracking");
     this.followerMode = watchFollowerMode(config, options.cluster);
-    this.isStandalone = config.get("standalone");
+    this.isStandalone = config.watch("standalone");
     this.outputLimits = config.watch("client-output-buffer-limit");
     const queryBufferLimit = config.watch("client-query-buffer-limit");
     this.queryBufferBytesMax = () => Math.min(queryBufferLimit(), commandBytesMax);

@@ -1,7 +1,7 @@
 import { rewriteText } from "../../src/config/rewrite.ts";
 import { expect, test } from "bun:test";
 import { Config } from "../../src/config/config.ts";
-import { applyRole } from "../../src/config/gateway-role.ts";
+import { applyRole, gatewayDirectoryOf } from "../../src/config/gateway-role.ts";
 
 function gatewayWith(settings) {
   const config = new Config();
@@ -20,7 +20,6 @@ test("a gateway needs a node to connect to", () => {
 });
 
 test.each([
-  ["dir", "/data", "stores nothing"],
   ["requirepass", "x", "users of the cluster"],
   ["cluster-password", "x", "gateway-password"],
   ["maxmemory", "1gb", "on the nodes"],
@@ -30,10 +29,11 @@ test.each([
   expect(gatewayWith({ join: "m1:6379", [name]: text }).problem).toContain(advice);
 });
 
-test("the dir of a container image is ignored", () => {
-  const { config } = gatewayWith({ join: "m1:6379" });
-  config.load("dir", "/data", { kind: "environment", detail: "VLOT_DIR" });
-  expect(applyRole(config)).toBeNull();
+test("a gateway has a directory only if one is given, and CONFIG REWRITE leaves that out", () => {
+  expect(gatewayDirectoryOf(gatewayWith({ join: "m1:6379" }).config)).toBeNull();
+  const { config, problem } = gatewayWith({ join: "m1:6379", dir: "/data" });
+  expect([problem, gatewayDirectoryOf(config)]).toEqual([null, "/data"]);
+  expect(rewriteText("", config)).not.toContain("dir");
 });
 
 test("CONFIG REWRITE leaves out the values that a gateway has from its cluster", () => {

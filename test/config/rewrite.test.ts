@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Config } from "../../src/config/config.ts";
 import { formatMemory, rewriteConfigFile, rewriteText } from "../../src/config/rewrite.ts";
+import { newToken } from "../support/tokens.ts";
 import { served } from "./in-memory-files.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "vlot-rewrite-"));
@@ -81,6 +82,19 @@ test("rewriteConfigFile() keeps the mode and leaves nothing else behind", () => 
   expect(readFileSync(path, "utf8")).toBe("timeout 2\n");
   expect(statSync(path).mode & 0o777).toBe(0o600);
   expect(readdirSync(directory)).toEqual(["v.conf"]);
+});
+
+test.each([
+  [["--timeout", "2"], 0o644],
+  [["--cluster-token-file", "token"], 0o644],
+  [["--cluster-token", newToken()], 0o600],
+  [["--requirepass", "secret"], 0o600],
+])("rewriteConfigFile() makes a file private if it gets a secret (%#)", (flags, mode) => {
+  const path = join(directory, "v.conf");
+  writeFileSync(path, "");
+  chmodSync(path, 0o644);
+  expect(rewriteConfigFile(path, served(flags, { token: newToken() }).config)).toBeNull();
+  expect(statSync(path).mode & 0o777).toBe(mode);
 });
 
 test("rewriteConfigFile() says why it could not", () => {

@@ -118,6 +118,7 @@ describe.skipIf(helmPath === null)("with Helm", () => {
       VLOT_DIR: "/data/node",
       VLOT_MAXMEMORY: String(2 ** 30),
       VLOT_FOLLOWER_MODE: "standalone",
+      VLOT_AUTO_STANDALONE: "yes",
       VLOT_CLUSTER_ENABLED: "no",
     });
   });

@@ -43,6 +43,7 @@ test("the Containerfile and compose.yml set options, and are standalone for appl
     expect(faultsIn(variables)).toEqual([]);
     expect(Object.fromEntries(variables)).toMatchObject({
       VLOT_FOLLOWER_MODE: "standalone",
+      VLOT_AUTO_STANDALONE: "yes",
       VLOT_CLUSTER_ENABLED: "no",
     });
   }

@@ -37,7 +37,7 @@ export interface ClientHost {
   readonly innerCalls: InnerCallLog;
   readonly followerMode: () => FollowerMode;
   /** The option `standalone`. */
-  readonly isStandalone: boolean;
+  readonly isStandalone: () => boolean;
   readonly outputLimits: () => BufferLimits;
   readonly queryBufferBytesMax: () => number;
   /** The context of local commands, filled for this client. */

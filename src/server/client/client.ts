@@ -125,7 +125,7 @@ export class Client implements ClientPort, Requester {
 
   /** `standalone yes` applies: this is an application's connection, and not that of a node, an operator's command or the HTTP API. */
   get hidesCluster(): boolean {
-    if (!this.#host.isStandalone || this.ownFollowerMode !== undefined) return false;
+    if (!this.#host.isStandalone() || this.ownFollowerMode !== undefined) return false;
     return this.name !== toolClientName && !/^(raft\.|cluster\|)/.test(this.lastCommand);
   }
 

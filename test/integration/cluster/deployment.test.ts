@@ -175,6 +175,7 @@ describe.skipIf(helmPath === null)("the chart", () => {
     await release.hasVoters(5);
     expect(await release.ask(last, "SET", "k", "v")).toBe("OK");
     expect(await release.ask(last, "INFO", "cluster")).toContain("cluster_enabled:0");
+    expect(await release.ask(last, "CONFIG", "GET", "standalone")).toContain("yes");
     for (const path of ["/readyz", "/livez", "/metrics"])
       expect((await release.get(4, 9121, path)).status).toBe(200);
     await until("the last pod to lead", async () => {
@@ -293,6 +294,7 @@ long(scenario)("the services of compose.yml form a cluster, and pass their healt
   expect(await call(services.port(0), { password }, "MSET", ...pairs)).toBe("OK");
   expect(await call(services.port(2), { password }, "MGET", ...keys)).toEqual(keys);
   expect(await call(services.port(1), { password }, "INFO", "cluster")).toContain("cluster_enabled:0");
+  expect(await call(services.port(1), { password }, "CONFIG", "GET", "standalone")).toContain("yes");
 });
 
 describe.skipIf(haproxyPath === null)("haproxy.cfg", () => {

@@ -51,6 +51,7 @@ Those of the value `options` are flags, so that a misspelled name is an error an
 - { name: VLOT_PROCESSES, value: {{ int .Values.shards | quote }} }
 - { name: VLOT_FOLLOWER_MODE, value: {{ include "vlot.literal" $mode | toJson }} }
 - { name: VLOT_CLUSTER_ENABLED, value: {{ include "vlot.literal" (dig "cluster-enabled" (ne $mode "standalone") $options) | toJson }} }
+- { name: VLOT_AUTO_STANDALONE, value: "yes" }
 - { name: VLOT_MAXMEMORY, value: {{ include "vlot.maxmemory" . | quote }} }
 {{- if .Values.tier.enabled }}
 - { name: VLOT_TIER_MEMORY, value: {{ include "vlot.tierMemory" . | quote }} }

@@ -1,11 +1,14 @@
 // The process of a gateway. How its parts belong together is in serving-gateway.ts.
 
 import type { Config } from "./config/config.ts";
+import { gatewayDirectoryOf } from "./config/gateway-role.ts";
 import { readinessOf } from "./gateway/gateway-status.ts";
 import { ownInfo } from "./gateway/info.ts";
+import { KnownMembers } from "./gateway/known-members.ts";
 import { systemClock } from "./platform/system-clock.ts";
 import { type ServeOptions, ServerProcess } from "./server-process.ts";
 import { ServingGateway } from "./serving-gateway.ts";
+import { SystemDisk } from "./storage/disk/system-disk.ts";
 import { openGatewayPort } from "./web/gateway-pages.ts";
 import type { WebPort } from "./web/web-port.ts";
 
@@ -23,8 +26,13 @@ export function serveGateway(options: ServeOptions): void {
     },
     openWebPort: () => openPort(shell, serving, config),
   }));
+  const directory = gatewayDirectoryOf(config);
   const serving: ServingGateway = new ServingGateway({
     ...shell.services,
+    knownMembers:
+      directory === null
+        ? undefined
+        : new KnownMembers({ ...shell.services, disk: new SystemDisk(), directory }),
     events: { changed: () => shell.supervision.changed(), ended: () => shell.exitAfterResponses() },
   });
   shell.begin();

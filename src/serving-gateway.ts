@@ -28,7 +28,10 @@ import type { ServingNodeEvents, ServingNodeOptions } from "./serving-node.ts";
 
 export interface ServingGatewayOptions
   extends
-    Pick<GatewayOptions, "clock" | "config" | "featureLevel" | "logger" | "network" | "random">,
+    Pick<
+      GatewayOptions,
+      "clock" | "config" | "featureLevel" | "knownMembers" | "logger" | "network" | "random"
+    >,
     Pick<
       ServingNodeOptions,
       | "clientsPossible"

@@ -16,6 +16,7 @@ import type { ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import { HistoryGate } from "./history-gate.ts";
 import { JoinAddresses, type JoinVerdict } from "./join-addresses.ts";
+import type { KnownMembers } from "./known-members.ts";
 import { type MemberView, positionId, viewId } from "./protocol.ts";
 import { ShardWatch } from "./shard-watch.ts";
 
@@ -26,6 +27,8 @@ export interface ClusterLinksOptions {
   readonly network: Network;
   readonly links: () => RemoteShardLinks;
   readonly calls: () => LinkCalls;
+  /** Missing without a directory. */
+  readonly knownMembers?: KnownMembers | undefined;
   /** A member has sent its first view on the link. */
   readonly opened: (link: number) => void;
   /** The leader of that shard has sent a new view. */
@@ -103,6 +106,17 @@ export class ClusterLinks implements ChosenLinks {
     for (const watch of this.watches.values()) watch.update();
     this.#decide(this.#join.update(this.home?.isLinked === true));
     for (const link of this.#watchOfLink.keys()) if (!links.has(link)) this.#watchOfLink.delete(link);
+  }
+
+  /** To be called periodically. O(members). */
+  remember(): void {
+    if (this.homeLink() === 0) return;
+    this.#options.knownMembers?.record(
+      this.#join.provenJoin,
+      [...this.watches.values()].flatMap(({ id, nodes }) =>
+        nodes.map(({ address }) => ({ address, shardId: id })),
+      ),
+    );
   }
 
   linkTo(shardId: ShardId): number {

@@ -36,7 +36,7 @@ import { Logins, type LoginsOptions } from "./logins.ts";
 import type { MemberView } from "./protocol.ts";
 import type { ShardWatch } from "./shard-watch.ts";
 
-export interface GatewayOptions {
+export interface GatewayOptions extends Pick<ClusterLinksOptions, "knownMembers"> {
   readonly config: Config;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -191,6 +191,7 @@ export class Gateway implements Forwarder {
   #tick(): void {
     const { clock, config, events } = this.#options;
     this.links.update();
+    this.links.remember();
     this.proxy.poll();
     this.#unheard.retry();
     this.logins.poll();

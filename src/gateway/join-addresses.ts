@@ -1,7 +1,9 @@
 // Finds out which cluster the addresses of `join` belong to. An address may have passed to another cluster, so the gateway serves only
 // while all that answer agree. Once most of them have agreed, it stays with that cluster for as long as it reaches any member.
+// If none of them answers at the start, it asks the members that it remembers, which have to be of the same shards as before.
 
 import type { Clock } from "../base/clock.ts";
+import type { Logger } from "../base/logger.ts";
 import type { Config } from "../config/config.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
@@ -11,7 +13,9 @@ import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
 import { noNode } from "../raft/types.ts";
 import { gatewayErrors } from "../resp/gateway-errors.ts";
 import { linkErrors } from "../resp/link-errors.ts";
+import { addressParts } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
+import type { KnownMembers } from "./known-members.ts";
 import type { MemberView } from "./protocol.ts";
 
 /** What the gateway is to do. `problem` says why it serves nothing, or would not serve what the addresses lead to; "" for no reason. */
@@ -23,14 +27,18 @@ export interface JoinVerdict {
 export interface JoinAddressesOptions {
   readonly clock: Clock;
   readonly config: Config;
+  readonly logger: Logger;
   readonly network: Network;
   readonly links: () => RemoteShardLinks;
+  readonly knownMembers?: KnownMembers | undefined;
   /** Whether the shard belongs to the cluster that the gateway follows. */
   readonly isOwn: (shardId: ShardId) => boolean;
 }
 
 interface Seed {
   readonly address: string;
+  /** It is that of a remembered member, and not in `join`. */
+  readonly isRemembered: boolean;
   /** Null while the address has not answered. */
   answer: Pick<MemberView, "clusterName" | "shardId"> | null;
 }
@@ -51,6 +59,8 @@ export function isRefusedLogin(failure: string): boolean {
 
 /** One for each `ClusterLinks`. */
 export class JoinAddresses {
+  /** The last value of `join` that has led to the cluster which is served; "" before that. */
+  provenJoin = "";
   readonly #options: JoinAddressesOptions;
   /** By link. */
   #seeds = new Map<number, Seed>();
@@ -85,21 +95,33 @@ export class JoinAddresses {
 
   /** Opens and closes the links to the addresses. `isLinked`: a member of the home is heard. */
   update(isLinked: boolean): JoinVerdict {
+    const { config, knownMembers } = this.#options;
     const links = this.#options.links();
     const before = this.#seeds;
-    const addresses = isLinked && this.#isConfirmed ? [] : this.#addresses();
-    this.#seeds = new Map(
-      addresses.map((address) => {
-        const link = links.numberOf({ clusterId: "", id: noNode, ...address });
-        return [link, before.get(link) ?? { address: formatAddress(address), answer: null }];
-      }),
-    );
+    // After SIGHUP, the members are remembered for the new `join` only if that leads to them.
+    const isJoinNew = knownMembers !== undefined && this.provenJoin !== config.text("join");
+    const isSettled = isLinked && this.#isConfirmed && !isJoinNew;
+    const seeds = new Map<number, Seed>();
+    const add = (address: Address, clusterId: ShardId): void => {
+      const link = links.numberOf({ clusterId, id: noNode, ...address });
+      const isRemembered = clusterId !== "";
+      seeds.set(link, before.get(link) ?? { address: formatAddress(address), isRemembered, answer: null });
+    };
+    for (const address of isSettled ? [] : this.#addresses()) add(address, "");
+    const hasFailed = ([link, { answer }]: readonly [number, Seed]): boolean =>
+      links.linkOf(link) === null
+        ? links.failureOf(link) !== ""
+        : answer !== null && this.#hasOtherName(answer);
+    if (this.#servedName === null && this.#further !== null && seeds.entries().every(hasFailed))
+      for (const { address, shardId } of knownMembers?.recall(config.text("join")) ?? [])
+        add(addressParts(address), shardId);
+    this.#seeds = seeds;
     for (const link of before.keys()) if (!this.#seeds.has(link)) links.linkOf(link)?.breakSoon(unneeded);
     for (const [link, seed] of this.#seeds) {
       links.open(link);
       if (links.linkOf(link) === null) seed.answer = null;
     }
-    return isLinked && this.#isConfirmed ? { kind: "serve", problem: "" } : this.#verdict(isLinked);
+    return isSettled ? { kind: "serve", problem: "" } : this.#verdict(isLinked);
   }
 
   #verdict(isLinked: boolean): JoinVerdict {
@@ -118,6 +140,16 @@ export class JoinAddresses {
       const isSuccessor =
         isMost(others) && others.every(({ answer }) => (answer!.clusterName ?? "") === this.#servedName);
       if (!hasServed || isSuccessor) return { kind: "start over", problem };
+    }
+    if (own.length > 0 && others.length === 0) this.provenJoin = config.text("join");
+    if (own[0]?.isRemembered === true) {
+      this.#servedName = own[0].answer!.clusterName ?? "";
+      this.#isConfirmed = true;
+      this.provenJoin = config.text("join");
+      this.#options.logger.notice(
+        `No address of join answers; using the remembered member ${own[0].address}`,
+      );
+      return { kind: "serve", problem: "" };
     }
     if (this.#isConfirmed) return { kind: "serve", problem };
     if (others.length > 0)

@@ -15,8 +15,9 @@ start() {
   ! is_active || return 0
   user=$(setting User)
   install -d -o "$user" /run/units
-  [ -z "$(setting StateDirectory)" ] || install -d -o "$user" "/var/lib/$(setting StateDirectory)" "/var/log/$(setting LogsDirectory)"
-  variables=$(cat "$(setting EnvironmentFile)" 2>/dev/null || true)
+  [ -z "$(setting StateDirectory)" ] || install -d -o "$user" "/var/lib/$(setting StateDirectory)"
+  [ -z "$(setting LogsDirectory)" ] || install -d -o "$user" "/var/log/$(setting LogsDirectory)"
+  variables=$(setting Environment && cat "$(setting EnvironmentFile)" 2>/dev/null || true)
   command=$(setting ExecStart | sed "s|--supervised systemd --daemonize no|--daemonize yes --pidfile $pidfile|")
   cd /
   env -i PATH="$PATH" $variables setpriv --reuid "$user" --regid "$user" --clear-groups $command </dev/null >>"/var/log/$service.journal" 2>&1
@@ -34,5 +35,6 @@ case $verb in
   start | enable) start ;;
   stop) stop ;;
   restart) stop && start ;;
+  reload) kill -HUP "$(cat "$pidfile")" ;;
   *) echo "systemctl $verb is not simulated" >&2 && exit 1 ;;
 esac

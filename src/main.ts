@@ -18,6 +18,7 @@ import { isInBackground, releaseStarter, runInBackground } from "./cli/backgroun
 import { shard } from "./cli/shard/shard-command.ts";
 import { updatePods, updatePodsCommand } from "./cli/pod-updater/update-pods.ts";
 import { recover } from "./cli/recover.ts";
+import { remove } from "./cli/remove/remove-command.ts";
 import { restart } from "./cli/restart/restart-command.ts";
 import { restore } from "./cli/backup/restore.ts";
 import { pause } from "./cli/retries.ts";
@@ -98,6 +99,11 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     summary: "restart or upgrade all nodes, one at a time",
     run: restart,
   },
+  remove: {
+    usage: "remove MACHINE",
+    summary: "remove a machine, dead or alive, from all its shards",
+    run: remove,
+  },
   top: {
     usage: "top [NODE]",
     summary: "show live status and load of all nodes",
@@ -175,7 +181,7 @@ async function runSubcommand(name: string, args: readonly string[], env: Environ
 function withHelpAsFlag(argv: readonly string[]): readonly string[] {
   const [first, name = ""] = argv;
   if (first !== "help" || name === "options") return argv;
-  return Object.hasOwn(subcommands, name) ? [...argv.slice(1), "--help"] : ["--help"];
+  return Object.hasOwn(subcommands, name) ? [name, "--help", ...argv.slice(2)] : ["--help"];
 }
 
 function printHelp(textOf: (frame: HelpFrame) => string): void {

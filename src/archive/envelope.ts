@@ -14,6 +14,7 @@
 
 import type * as NodeCrypto from "node:crypto";
 import { bytesOf } from "../base/byte-strings.ts";
+import { textOf } from "../base/byte-strings.ts";
 import { ArchiveError } from "./archive-error.ts";
 
 const magic = bytesOf("vlotarch");
@@ -132,7 +133,8 @@ export const noKey: ArchiveKey = { id: "0".repeat(16), secret: null };
 /** The keys in `text`, the contents of the file at `path`. Throws ArchiveError, which never quotes the file. */
 export function parseKeyRing(text: string, path: string): KeyRing {
   const keys = text.split("\n").flatMap((raw, at) => {
-    const line = raw.trim();
+    // Trimming decoded text also removes a byte order mark.
+    const line = textOf(raw).trim();
     if (line === "" || line.startsWith("#")) return [];
     if (line === "none") return [noKey];
     if (!/^[0-9a-f]{64}$/i.test(line)) throw badKeyFile(`line ${at + 1} of ${path} is not a key`);

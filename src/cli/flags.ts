@@ -1,5 +1,6 @@
 // Flags of the subcommands, which are few: each names its own and everything else is an error.
 
+import { isIpAddress } from "../base/ip-address.ts";
 import { usageError } from "../config/config-error.ts";
 import { splitCommandLine } from "../config/flags.ts";
 import type { Address } from "../config/option.ts";
@@ -20,7 +21,8 @@ export function subcommandFlags(
   known: readonly string[],
   wordsMax: number,
 ): SubcommandFlags {
-  const { words, flags } = splitCommandLine(args);
+  const { words, flags: given } = splitCommandLine(args);
+  const flags = [...given];
   const texts = new Map<string, string>();
   const rest: string[] = [...words];
   for (const { name: flag, values } of flags) {
@@ -31,7 +33,13 @@ export function subcommandFlags(
     const takesValue = !switches.has(flag);
     if (takesValue && values.length === 0) throw usageError(`--${flag} needs a value`, "BAD_VALUE");
     texts.set(flag, takesValue ? (values[0] ?? "") : "");
-    rest.push(...values.slice(takesValue ? 1 : 0));
+    const more = values.slice(takesValue ? 1 : 0);
+    // A word such as `-h` is never a host or a file.
+    const after = more.some((word) => /^-.$/.test(word))
+      ? splitCommandLine(more)
+      : { words: more, flags: [] };
+    rest.push(...after.words);
+    flags.push(...after.flags);
   }
   if (rest.length > wordsMax) {
     // It may be an address with a password.
@@ -105,6 +113,7 @@ export function secondsFlag(flag: string, text: string, min: number, max: number
 
 /** `host:port`, `host`, `:port` or `port`; what is missing is taken from 127.0.0.1:6379. */
 export function addressArgument(text: string): Address {
+  if (isIpAddress(text)) return { host: text, port: defaultPort };
   const port = /^:?(\d{1,5})$/.exec(text)?.[1] ?? (text === "" ? defaultPort : null);
   const address = parseAddress(port === null ? text : `127.0.0.1:${port}`, defaultPort);
   if (address !== null) return address;

@@ -70,7 +70,8 @@ function sharedNames(address: Address, network: Network): Promise<readonly Share
   return new Promise((resolve) => findSharedNames(network, [address], lookupTimeoutMs, resolve));
 }
 
-function hostsOf({ host }: Address, network: Network): Promise<readonly string[]> {
+/** The IP addresses of a host; none if its name cannot be resolved. */
+export function hostsOf({ host }: Address, network: Network): Promise<readonly string[]> {
   return new Promise((resolve) => {
     if (isIpAddress(host) || network.resolve === undefined) resolve([host]);
     else network.resolve(host, lookupTimeoutMs, resolve);

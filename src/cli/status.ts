@@ -46,7 +46,7 @@ type SharedField =
   | "gateways"
   | "problem";
 
-/** A node as `vlot status --json` shows it. Numbers are null when the node gives no answer. */
+/** A node as `vlot status --json` shows it. When the node gives no answer, `id` is the one that its peers list, and other numbers are null. */
 export interface NodeStatus extends Pick<NodeView, SharedField>, MemberKind, CopiesView {
   readonly commitIndex: number | null;
   /** What its build can do (base/version.ts). */
@@ -168,7 +168,7 @@ function nodeStatus(
   const role = roleIn(text) || state;
   return {
     address: formatAddress(address),
-    id: numberOf(report, "raft_node_id"),
+    id: problem === null ? numberOf(report, "raft_node_id") : (memberAt(listed, address)?.id ?? null),
     role: state === "up" ? role : state,
     ...(problem === null ? kindIn(text) : listedKind(memberAt(listed, address))),
     ...copiesIn(text, listed),

@@ -84,7 +84,6 @@ function onlyCopy(leader: Member, nodes: readonly Member[]): readonly Finding[] 
       },
     ];
   const droppedForIds = voters.flatMap((node) => node.droppedForIds);
-  // `vlot status` has no id for a node that does not answer.
   const isDropped =
     droppedForIds.length > 0 && outdated.every(({ id }) => id === null || droppedForIds.includes(id));
   const outlook = isDropped

@@ -1,5 +1,6 @@
 // What is wrong with the members of one shard: their number, and their addresses.
 
+import { shellWord } from "../base/quoting.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { isEmptyNode, oldDirectoryAdvice } from "./empty-nodes.ts";
 import type { Finding } from "./finding.ts";
@@ -34,7 +35,7 @@ export function nodesAway(
         (node.id === null
           ? ""
           : " If the node is permanently gone, remove it, because it still counts as a member:"),
-      command: node.id === null ? "" : `${cliFor(leader)} RAFT.NODE REMOVE ${node.id}`,
+      command: node.id === null ? "" : `vlot remove ${node.id} --node ${shellWord(leader.address)}`,
     }));
 }
 
@@ -59,7 +60,7 @@ export function nonVotingReplicas(
       severity: "risk",
       text: `The ${isSpare ? "spare" : "non-voting replica"} ${address} ${isAway ? `does not answer (${problem})` : `is ${lag} log entries behind`}. Writes do not depend on it, but ${isSpare ? "it cannot replace a voter now" : "a recovery from it would lose what it has not received"}.`,
       advice: isAway
-        ? "Restart the node; it catches up automatically. If it is permanently gone, remove it with RAFT.NODE REMOVE, or it keeps the feature level from rising."
+        ? "Restart the node; it catches up automatically. If it is permanently gone, remove it with vlot remove, or it keeps the feature level from rising."
         : "Check the node's disk and CPU, and the bandwidth between it and the leader.",
       command: "",
     }));

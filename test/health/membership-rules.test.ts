@@ -16,7 +16,7 @@ test.each([
 ])("a voter that is gone comes with the command that removes it: %j", async (node, reason) => {
   const [finding, ...others] = await findingsOf([well, well, node]);
   expect(finding).toContain(`10.0.0.1:3 does not answer (${reason}`);
-  expect(finding).toEndWith("vlot cli 10.0.0.1:1 RAFT.NODE REMOVE 3");
+  expect(finding).toEndWith("vlot remove 3 --node 10.0.0.1:1");
   expect(others).toEqual([]);
 });
 

@@ -242,6 +242,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "shard-state",
       "health",
       "host/host-link.ts",
+      "platform/own-addresses.ts",
       "object-store",
       "archive",
       "raft/types.ts",

@@ -54,7 +54,7 @@ const actions: ReadonlyMap<string, Action> = new Map([
 
 /** The exit status is one of the table in docs/reference/cli.md#exit-statuses. */
 export async function archive(args: readonly string[], env: Environment): Promise<number> {
-  if (args.includes("--help")) return printUsage(usage);
+  if (args.includes("--help") || args.at(-1) === "-h") return printUsage(usage);
   const [name = "", ...rest] = args;
   const action = actions.get(name);
   const misuse = usageError("vlot archive takes list, verify or prune, and a URL; see --help");

@@ -5,6 +5,7 @@ import { byteStringOf, bytesOf, textOf, utf8Of } from "../../base/byte-strings.t
 import { escapeControls } from "../../base/control-characters.ts";
 import type { Environment } from "../../base/environment.ts";
 import { splitArguments } from "../../base/split-arguments.ts";
+import { withoutMark } from "../../config/configuration-file.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { NoReply } from "../../node/requests/resp-client.ts";
@@ -14,6 +15,7 @@ import { tokenAdvice } from "../encryption.ts";
 import { numberFlag, printUsage } from "../flags.ts";
 import { redisAddress } from "../import/redis-address.ts";
 import { cliArguments } from "./cli-arguments.ts";
+import { inputLines } from "./input-lines.ts";
 import { hasError, replyText } from "./reply-text.ts";
 import { Session } from "./session.ts";
 import { writeOutput } from "./standard-output.ts";
@@ -27,6 +29,7 @@ Sends a command, follows redirections, and prints the reply as redis-cli does. F
 Without COMMAND, it reads one command a line from standard input, and sends them on one connection.
 Exits with status ${errorReplyStatus} after an error reply, and with ${noReplyStatus} if there was no reply. A command is never repeated after a lost connection.
 
+  -h, -p, -a   host and port in place of NODE, and the password, as for redis-cli
   -n, --db     database number (default 0)
   --raw        print values without quotes and types; the default unless the output is a terminal
   --no-raw     print them as on a terminal
@@ -57,29 +60,28 @@ export async function cli(args: Args, env: Environment): Promise<number> {
   return runner.run(session, [...command, ...last]);
 }
 
-/** Continues after an error reply. Stops without a reply, because the later commands may depend on that one. */
+/** Continues after an error reply. Stops without a reply and after a failed SELECT, because the later commands may depend on that one. */
 async function runLines(runner: CommandRunner, session: Session): Promise<number> {
   let status = 0;
+  let isEmpty = true;
   for await (const line of inputLines()) {
     const args = splitArguments(line);
     if (isQuit(args)) break;
     const result = await runner.runLine(session, args);
     // The transaction would be executed without this line.
     if (result === noReplyStatus || (args === null && session.isInTransaction)) return result;
+    if (result !== 0 && /^\W*select\b/i.test(line)) {
+      console.error("vlot cli: SELECT has failed, so the later commands were not sent");
+      return result;
+    }
     status ||= result;
+    isEmpty &&= args?.length === 0;
   }
-  return status;
-}
-
-async function* inputLines(): AsyncGenerator<string> {
-  let begun = "";
-  for await (const chunk of Bun.stdin.stream()) {
-    const lines = byteStringOf(chunk).split("\n");
-    lines[0] = begun + lines[0];
-    begun = lines.pop()!;
-    yield* lines;
-  }
-  yield begun;
+  // In `vlot cli flushall`, the command is taken for NODE. That must not look like a success.
+  const answer = isEmpty ? await session.run(["PING"]) : null;
+  if (answer === null || answer.kind === "reply") return status;
+  console.error(`vlot cli: ${formatAddress(session.address)}: ${textOf(answer.reason)}`);
+  return noReplyStatus;
 }
 
 /** Ctrl-C ends a command that waits; at the prompt it ends the program. */
@@ -92,7 +94,7 @@ async function runPrompt(runner: CommandRunner, session: Session): Promise<numbe
   terminal.on("SIGINT", interrupt).on("close", () => (isClosed = true));
   terminal.prompt();
   for await (const line of terminal) {
-    const args = splitArguments(utf8Of(line));
+    const args = splitArguments(withoutMark(utf8Of(line)));
     if (isQuit(args)) break;
     const wasInTransaction = session.isInTransaction;
     isWaiting = true;

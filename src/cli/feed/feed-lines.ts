@@ -5,6 +5,7 @@ import { closeSync, existsSync, openSync, readFileSync, renameSync, writeFileSyn
 import { escapeControlsInLines } from "../../base/control-characters.ts";
 import { messageOf } from "../../base/message-of.ts";
 import { ConfigError } from "../../config/config-error.ts";
+import { withoutMark } from "../../config/configuration-file.ts";
 import { platform } from "../../platform/platform.ts";
 import type { FeedItem, StreamPosition } from "./feed-merge.ts";
 
@@ -44,7 +45,7 @@ function jsonText(text: string): string | { readonly base64: string } {
 export function readPosition(path: string, name: string): Map<string, StreamPosition> | null {
   if (!existsSync(path)) return null;
   try {
-    const saved = JSON.parse(readFileSync(path, "latin1")) as {
+    const saved = JSON.parse(withoutMark(readFileSync(path, "latin1"))) as {
       readonly feed: string;
       readonly streams: Record<string, StreamPosition>;
     };

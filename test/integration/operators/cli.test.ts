@@ -7,6 +7,7 @@ import { Cluster } from "../../support/cluster.ts";
 import { vlotExecutable } from "../../support/executable.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { long } from "../../support/long-tests.ts";
+import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
@@ -124,6 +125,31 @@ scenario(
       const { status } = await cli(place, follower).finish(`MULTI\n${spoiler}\nSET a 1\nEXEC`);
       expect([status, await cli(place, leader, "EXISTS", "a").finish()]).toEqual([1, printed("0\n")]);
     }
+  },
+);
+
+scenario(
+  "vlot cli runs what was meant or fails, whatever its flags and its input look like",
+  async (place) => {
+    const [leader] = (await shared.lend(place)).nodes;
+    const { address, port } = leader;
+    expect(await cli(place, "-h", "127.0.0.1", "-p", String(port), "SET", "k", "v").finish()).toEqual(
+      printed("OK\n"),
+    );
+    expect(await cli(place, address).finish("\xef\xbb\xbfSELECT 2\r\nFLUSHDB\r\n")).toEqual(
+      printed("OK\nOK\n"),
+    );
+    const results = await Promise.all([
+      cli(place, address).finish("SELECT 99\nFLUSHDB\n"),
+      cli(place, address).finish("DEL a\rGET k\r"),
+      cli(place, address).finish("\xff\xfeP\0\n\0"),
+      cli(place, address, "-h", "DEL", "k").finish(),
+      cli(place, `127.0.0.1:${freePorts(1)[0]}`).finish(),
+      runVlot(place, ["help", "cli", address, "DEL", "k"]),
+      runVlot(place, ["backup", address, "--quiet", "-x"]),
+    ]);
+    expect(results.map(({ status }) => status)).toEqual([1, 2, 2, 2, 5, 0, 2]);
+    expect(await leader.ask("GET", "k")).toBe("v");
   },
 );
 

@@ -166,8 +166,8 @@ export class ClusterLinks implements ChosenLinks {
     const { changed, links } = this.#options;
     const watch = this.#watchOfLink.get(link);
     if (watch?.has(link) === true) return this.#gate.take(link, watch, view);
-    if (!this.#join.has(link)) links().linkOf(link)?.breakSoon(unneeded);
-    else if (this.#join.take(link, view)) {
+    links().linkOf(link)?.breakSoon(unneeded);
+    if (this.#join.has(link) && this.#join.take(link, view)) {
       this.home ??= this.#watch(view.shardId, view.nodes);
       this.watches.get(view.shardId)?.hearOf(view);
       this.update();

@@ -1,6 +1,8 @@
 // Finds out which cluster the addresses of `join` belong to. An address may have passed to another cluster, so the gateway serves only
 // while all that answer agree. Once most of them have agreed, it stays with that cluster for as long as it reaches any member.
 // If none of them answers at the start, it asks the members that it remembers, which have to be of the same shards as before.
+//
+// The link to an address is closed as soon as it has answered: the node may have only one free place, which the link to the member needs.
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
@@ -41,9 +43,12 @@ interface Seed {
   readonly isRemembered: boolean;
   /** Null while the address has not answered. */
   answer: Pick<MemberView, "clusterName" | "shardId"> | null;
+  /** When the address is to be asked again, on the monotonic clock. */
+  askAtMs: number;
 }
 
 const resolveIntervalMs = 1000;
+const askIntervalMs = 1000;
 const refusedUser = /^(WRONGPASS|NOAUTH|NOPERM) /;
 const credentialErrors = [
   "DENIED ",
@@ -87,15 +92,16 @@ export class JoinAddresses {
 
   /** Returns false if the view is of a cluster with another name than the gateway's `cluster-name`. */
   take(link: number, view: MemberView): boolean {
-    this.#seeds.get(link)!.answer = view;
+    const nowMs = this.#options.clock.monotonicMs();
+    Object.assign(this.#seeds.get(link)!, { answer: view, askAtMs: nowMs + askIntervalMs });
     if (this.#hasOtherName(view)) return false;
-    this.#firstAnswerMs = Math.min(this.#firstAnswerMs, this.#options.clock.monotonicMs());
+    this.#firstAnswerMs = Math.min(this.#firstAnswerMs, nowMs);
     return true;
   }
 
   /** Opens and closes the links to the addresses. `isLinked`: a member of the home is heard. */
   update(isLinked: boolean): JoinVerdict {
-    const { config, knownMembers } = this.#options;
+    const { clock, config, knownMembers } = this.#options;
     const links = this.#options.links();
     const before = this.#seeds;
     // After SIGHUP, the members are remembered for the new `join` only if that leads to them.
@@ -105,21 +111,23 @@ export class JoinAddresses {
     const add = (address: Address, clusterId: ShardId): void => {
       const link = links.numberOf({ clusterId, id: noNode, ...address });
       const isRemembered = clusterId !== "";
-      seeds.set(link, before.get(link) ?? { address: formatAddress(address), isRemembered, answer: null });
+      seeds.set(
+        link,
+        before.get(link) ?? { address: formatAddress(address), isRemembered, answer: null, askAtMs: 0 },
+      );
     };
     for (const address of isSettled ? [] : this.#addresses()) add(address, "");
     const hasFailed = ([link, { answer }]: readonly [number, Seed]): boolean =>
-      links.linkOf(link) === null
-        ? links.failureOf(link) !== ""
-        : answer !== null && this.#hasOtherName(answer);
+      answer === null ? links.failureOf(link) !== "" : this.#hasOtherName(answer);
     if (this.#servedName === null && this.#further !== null && seeds.entries().every(hasFailed))
       for (const { address, shardId } of knownMembers?.recall(config.text("join")) ?? [])
         add(addressParts(address), shardId);
     this.#seeds = seeds;
     for (const link of before.keys()) if (!this.#seeds.has(link)) links.linkOf(link)?.breakSoon(unneeded);
     for (const [link, seed] of this.#seeds) {
-      links.open(link);
-      if (links.linkOf(link) === null) seed.answer = null;
+      if (clock.monotonicMs() >= seed.askAtMs) links.open(link);
+      const failure = links.failureOf(link);
+      if (failure !== "" && failure !== gatewayErrors.tooManyLinks) seed.answer = null;
     }
     return isSettled ? { kind: "serve", problem: "" } : this.#verdict(isLinked);
   }

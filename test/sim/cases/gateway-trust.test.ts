@@ -191,20 +191,47 @@ test("a read between pipelined writes keeps its reply when the leader dies", () 
   expect(client.ask("GET n")).toEqual(["3", "3", "4", "1", "14", "14"]);
 });
 
-test("a node refuses the links of gateways for which it has no file descriptors", () => {
+/** Each node has file descriptors for two links, of which a gateway has one. */
+function withOneFreePlace(options) {
   const { clientsPossible } = virtualHost;
-  Object.assign(virtualHost, { clientsPossible: 8 });
-  const world = new GatewayWorld();
+  const world = new GatewayWorld(options);
+  Object.assign(virtualHost, { clientsPossible: 4 });
   try {
     world.form();
   } finally {
     Object.assign(virtualHost, { clientsPossible });
   }
-  const { leader } = world.shards[0];
-  const admin = world.talk(leader, "PING");
-  for (let count = 0; count < 4; count++) world.addGateway();
+  const admin = world.talk(world.shards[0].leader, "PING");
+  world.addGateway();
+  world.whole.run(500);
+  return { admin, world };
+}
+
+test("a node refuses the links of gateways for which it has no file descriptors", () => {
+  const { admin, world } = withOneFreePlace();
+  world.addGateway();
   expect(admin.ask(`RAFT.GATEWAY 18 "" 0 0 1 ${"0".repeat(32)} ""`, "SET key 1")).toEqual([
     expect.stringContaining("max number of gateway links"),
     "OK",
   ]);
 });
+
+test.each([
+  ["its only node", 1, ["an1"]],
+  ["all nodes", 3, ["an1", "an2", "an3"]],
+  ["the leader, and too many dead addresses to confirm the cluster", 3, ["an1", "dead1", "dead2"]],
+])(
+  "a gateway needs one free place on each node, also after it has lost its links, if join has %s",
+  (_, machines, names) => {
+    const { world } = withOneFreePlace({ machines });
+    const gateway = world.addGateway({ seeds: names.map((name) => ({ name })) });
+    const client = world.talk(gateway);
+    for (const count of ["1", "2", "3"]) {
+      world.whole.run(1500);
+      expect(client.ask("INCR key")).toEqual([count]);
+      const heal = world.cut(gateway, world.whole.machines);
+      world.whole.run(1500);
+      heal();
+    }
+  },
+);

@@ -19,6 +19,7 @@ import { ReadBatch, ReadQueue } from "../requests/read-queue.ts";
 import type { RoundWatch } from "../requests/round-watch.ts";
 import type { Request, Requester } from "../../engine/requests/request.ts";
 import { prefetch } from "./key-prefetch.ts";
+import type { LogTime } from "./log-time.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { readBegan, readEnded } from "../../engine/requests/pending-work.ts";
 import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
@@ -41,6 +42,7 @@ export const openQueryId = -Infinity;
 export interface ReadsOptions extends ReadProofOptions, OpenQueriesOptions, ReadPrefetchOptions {
   readonly raft: Raft;
   readonly clock: Clock;
+  readonly time: LogTime;
   readonly intake: Intake;
   readonly stateMachine: StateMachine;
   readonly blocked: BlockedRequests;
@@ -59,6 +61,7 @@ interface ExecuteOptions {
 export class Reads {
   readonly #raft: Raft;
   readonly #clock: Clock;
+  readonly #time: LogTime;
   readonly #intake: Intake;
   readonly #stateMachine: StateMachine;
   readonly #blocked: BlockedRequests;
@@ -85,6 +88,7 @@ export class Reads {
   constructor(options: ReadsOptions) {
     this.#raft = options.raft;
     this.#clock = options.clock;
+    this.#time = options.time;
     this.#intake = options.intake;
     this.#stateMachine = options.stateMachine;
     this.#blocked = options.blocked;
@@ -301,7 +305,8 @@ export class Reads {
       return this.queries.begin(request, nowMs) ? 0 : openQueryId;
     const { reply, noTouch, user } = request.requester;
     const options = this.#readOptions;
-    options.nowMs = nowMs;
+    // The log's time ends a wait, and may be ahead of both the wall clock and the last entry.
+    options.nowMs = request.command.waits?.(request.args) === true ? this.#time.nowMs() : nowMs;
     options.noTouch = noTouch;
     options.user = user;
     return this.#stateMachine.read(request, reply, options);

@@ -131,7 +131,8 @@ export class Replica {
       wake();
       this.#events.fetched?.();
     };
-    this.reads = new Reads({ ...options, intake: this.#intake, roundWatch: this.roundWatch, wake, fetched });
+    const { roundWatch, time } = this;
+    this.reads = new Reads({ ...options, intake: this.#intake, roundWatch, time, wake, fetched });
     this.#proposer = new Proposer({
       ...options,
       intake: this.#intake,

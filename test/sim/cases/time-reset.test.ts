@@ -89,6 +89,16 @@ test("blocked commands end in time, on the leader and on a follower", () => {
   expect(replies.slice(6)).toEqual([true, true, true]);
 });
 
+test("a blocked read gets its whole timeout while the time is ahead, however old the last entry is", () => {
+  const { world, talk } = aheadAfter([], { machines: 1 });
+  talk.send("XREAD BLOCK 500 STREAMS none $");
+  world.run(490);
+  expect(talk.takeReplies()).toEqual([]);
+  // The time passes at half speed.
+  world.run(700);
+  expect(talk.takeReplies()).toEqual(["(nil)"]);
+});
+
 test("stream ids stay ahead, idle times do not, and a feed gives the right time as its order", () => {
   const { world, talk } = aheadAfter(["CHANGEFEED CREATE f MATCH k", "XADD s * a 1", "SET k 1 EX 100"], {
     machines: 1,

@@ -166,14 +166,14 @@ export class ForwardedCalls {
     // Another node's result is handled in the turn in which it arrives. This node's own comes while its command is still running.
     if (executed === null && outcome.kind === "done") return this.#finish(open, outcome);
     const isReturned = outcome.kind === "unsent";
+    const isUnexecuted = isReturned || outcome.kind === "moved";
     // Another leader has held the call, except for the time that it takes to notice its loss.
-    if (isReturned)
+    if (isUnexecuted)
       open.untilMs += Math.max(0, clock.monotonicMs() - open.triedMs - config.get("election-timeout"));
     if (outcome.kind === "moved") proxy.redirected(outcome.slot, outcome.address);
     open.skipped = isReturned ? open.skipped + 1 : 0;
     if (outcome.kind === "unknown") open.atTimeout = outcome;
-    const isResent =
-      open.call.isRepeatable === true ? isTransient(outcome) : isReturned || outcome.kind === "moved";
+    const isResent = open.call.isRepeatable === true ? isTransient(outcome) : isUnexecuted;
     if (!isResent) this.#end(open, outcome);
     else if (clock.monotonicMs() >= open.untilMs) this.#end(open, open.atTimeout);
     else {

@@ -337,6 +337,7 @@ export class ShardQueues {
     const instead = this.#insteadOf(sent, outcome);
     if (instead === null && outcome.kind === "no-script" && this.#waitsForScript(place, encoded)) return;
     if (instead === null && !isMoved && outcome.kind !== "migrating") return this.#answer(place, encoded);
+    this.#discountHold(place);
     if (!isMoved || !this.#awaitsPins(place, outcome.slot)) place.detours++;
     place.refusal = new Uint8Array(shown);
     place.returnCount = 0;
@@ -353,9 +354,7 @@ export class ShardQueues {
     if (place === undefined) return;
     place.refusal = null;
     place.returnCount++;
-    const { clock, electionTimeoutMs } = this.#options;
-    // A leader has held it back, except for the time that it takes to notice its loss.
-    place.returnedMs += Math.max(0, clock.monotonicMs() - place.resentMs - electionTimeoutMs());
+    this.#discountHold(place);
     this.#markForResend(place, false);
   }
 
@@ -426,6 +425,12 @@ export class ShardQueues {
     const slots = new Set(slotsOfCall(commands, one, pins));
     const others = slotsOfCall(commands, other, pins);
     return slots.size + others.length === 0 || others.some((slot) => slots.has(slot));
+  }
+
+  /** The command has come back. A leader has held it since it was sent, except for the time that it takes to notice that leader's loss. */
+  #discountHold(place: Place): void {
+    const { clock, electionTimeoutMs } = this.#options;
+    place.returnedMs += Math.max(0, clock.monotonicMs() - place.resentMs - electionTimeoutMs());
   }
 
   #markForResend(place: Place, isTargetKnown: boolean): void {

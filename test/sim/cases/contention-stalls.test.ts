@@ -81,3 +81,17 @@ test("a read waits for one leader-wait-timeout if a shard dies between its two r
   world.whole.run(1.25 * Number(settings["leader-wait-timeout"]));
   expect(talk.takeReplies()).toEqual([expect.stringContaining("TRYAGAIN")]);
 });
+
+test("a read that has waited long for a lock still waits for a shard that restarts before its second round", () => {
+  const { world } = lockedWorld([1, 1, 1]);
+  const talk = world.connect("an1");
+  talk.send("EXISTS {b}hot {c}own");
+  const { transactions } = world.keyspaceOf("bn1").shard;
+  const sentMs = world.whole.time.nowMs;
+  while (!transactions.locks.isEmpty) world.whole.run(0.05);
+  expect(world.whole.time.nowMs - sentMs).toBeGreaterThan(Number(settings["leader-wait-timeout"]));
+  world.whole.machine("cn1").kill();
+  world.whole.run(100);
+  world.whole.machine("cn1").start();
+  expect(talk.ask()).toEqual(["1"]);
+});

@@ -11,6 +11,7 @@ import { askAll, decoded } from "./session.ts";
 /** The plan has no probes, no writes and no share that is whole. */
 export function* validatedRead(attempt: Attempt): Task<AttemptResult> {
   const { session, plan, untilMs, abortAtMs } = attempt;
+  const startedMs = session.clock.monotonicMs();
   const openings = Array.from(plan.shares.keys(), (shardId) => ({
     shardId,
     opening: openingOf(attempt, shardId),
@@ -25,12 +26,14 @@ export function* validatedRead(attempt: Attempt): Task<AttemptResult> {
     return outcomeOf(nilArrayReply(session.requester.reply.protocol));
   if (results.some(({ replies }, at) => replies!.length < openings[at]!.opening.calls.length)) return "again";
   if (openings.length > 1) {
+    // The first round may have waited for locks, which does not count towards the timeout.
+    const waitedMs = session.clock.monotonicMs() - startedMs;
     const verdicts = yield* askAll(
       session,
       openings.map(({ shardId, opening }, at) => ({
         shardId,
         args: validateArgs(opening, results[at]!.position),
-        untilMs,
+        untilMs: untilMs + waitedMs,
         abortAtMs,
       })),
     );

@@ -17,9 +17,9 @@ export class SeededRandom implements Random {
   #c = 0;
   #counter = 0;
 
-  /** `seed` is any integer below 2^53 in magnitude; equal seeds give equal sequences on every machine. */
-  constructor(seed: number) {
-    this.reseed(seed);
+  /** `seed` is any integer below 2^53 in magnitude; equal seeds and streams give equal sequences on every machine. */
+  constructor(seed: number, stream = 0) {
+    this.reseed(seed, stream);
   }
 
   /** Starts the sequence of `seed` again, without allocating. Each 32-bit `stream` gives another sequence for the same seed. */

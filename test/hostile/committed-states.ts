@@ -1,5 +1,5 @@
-// What each process of a virtual world has been seen to take for committed, and the states that it had: never taken back
-// while it lives.
+// What each member of a virtual world has been seen to take for committed, and the states that it had: never taken back
+// while it runs. A node that is replaced to repair it becomes a new member in the same process.
 
 import { expect } from "bun:test";
 import type { VirtualWorld } from "../sim/world/virtual-world.ts";
@@ -11,16 +11,17 @@ export class CommittedStates {
 
   look(world: VirtualWorld): void {
     for (const { name, process } of world.running) {
-      if (process === null || process.node.clusterId === "") continue;
+      const { member } = process.node;
+      if (member === null) continue;
       const { commitIndex } = process.node.raftStatus().log;
-      expect(commitIndex).toBeGreaterThanOrEqual(this.#committed.get(process) ?? 0);
-      this.#committed.set(process, commitIndex);
+      expect(commitIndex).toBeGreaterThanOrEqual(this.#committed.get(member) ?? 0);
+      this.#committed.set(member, commitIndex);
       const { appliedIndex, digest } = process.node.diagnostics.digest();
-      const digests = this.#digests.get(process) ?? new Map<number, string>();
+      const digests = this.#digests.get(member) ?? new Map<number, string>();
       const known = digests.get(appliedIndex);
       if (known !== undefined) this.compared++;
       expect(`${name} ${appliedIndex} ${digest}`).toBe(`${name} ${appliedIndex} ${known ?? digest}`);
-      this.#digests.set(process, digests.set(appliedIndex, digest));
+      this.#digests.set(member, digests.set(appliedIndex, digest));
     }
   }
 }

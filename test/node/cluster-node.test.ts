@@ -24,12 +24,14 @@ function formed(seed: number): VirtualWorld {
 describe("ClusterNode", () => {
   test("shows all members, the leader first, and itself", () => {
     const world = formed(1);
+    world.runUntil("the followers are linked", () =>
+      world.machines.every(({ process }) => process.node.slots().every(({ connected }) => connected)),
+    );
     for (const { name, process } of world.machines) {
       const views = process?.node.slots() ?? [];
       expect(views.map(({ leader }) => leader)).toEqual([true, false, false]);
       expect(views[0]?.host).toBe("n1");
       expect(views.filter(({ myself }) => myself).map(({ host }) => host)).toEqual([name]);
-      expect(views.every(({ connected }) => connected)).toBe(true);
     }
   });
 

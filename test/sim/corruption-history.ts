@@ -6,11 +6,12 @@
 // have the state that the log gives.
 
 import { messageOf } from "../../src/base/message-of.ts";
-import { SeededRandom } from "../../src/base/random.ts";
+import type { SeededRandom } from "../../src/base/random.ts";
 import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { filesOf } from "../../src/node/tier/tiering.ts";
 import type { DiskError } from "../../src/storage/disk/disk.ts";
 import type { StorageError } from "../../src/storage/errors.ts";
+import { randomStream } from "./random-stream.ts";
 import { withTinyPages } from "../support/tiny-pages.ts";
 import { Talk } from "./cases/talk.ts";
 import { FaultBudget } from "./faults/fault-budget.ts";
@@ -61,7 +62,7 @@ class CorruptionHistory {
 
   constructor(seed: number, traceLinesMax: number) {
     const voting = shapes[seed % shapes.length]!;
-    const random = (this.#random = new SeededRandom(seed, shapes.length));
+    const random = (this.#random = randomStream(seed, "corruption-history"));
     const swarm = (this.#swarm = { ...drawSwarm(seed, otherFaults), machines: voting.length });
     const settings = {
       ...swarm.settings,

@@ -4,7 +4,8 @@
 //
 // With `quorum-reads lease` clocks keep to what that asks of them. Left out on purpose are `quorum-reads no` and `log-fsync no`: they promise less.
 
-import { SeededRandom } from "../../src/base/random.ts";
+import type { SeededRandom } from "../../src/base/random.ts";
+import { randomStream } from "./random-stream.ts";
 import { type FaultKind, faultKinds } from "./faults/fault-kinds.ts";
 import type { DiskSpeed } from "./world/virtual-machine.ts";
 import { type NetworkCharacter, usualNetwork } from "./world/virtual-network.ts";
@@ -42,12 +43,12 @@ const leaseClockRates = [0.9, 1.12] as const;
 export const anyClockRates = [0.5, 2] as const;
 
 export function drawSwarm(seed: number, kinds: readonly FaultKind[] = faultKinds): Swarm {
-  const draw = new Draw(seed);
+  const draw = new Draw(randomStream(seed, "swarm"));
   const electionTimeoutMs = draw.between(150, 1000);
   const responseTimeoutMs = draw.between(100, 2 * electionTimeoutMs);
   const connectionTimeoutMs = draw.between(100, 800);
   const machines = draw.of([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7]);
-  const readsByLease = new Draw(seed + leaseDraws).chance(50);
+  const readsByLease = new Draw(randomStream(seed, "leases")).chance(50);
   return {
     machines,
     electionTimeoutMs,
@@ -96,15 +97,12 @@ export function drawSwarm(seed: number, kinds: readonly FaultKind[] = faultKinds
 
 /** The same with two or four data nodes and a witness, which needs the newest feature level. */
 export function withWitness(swarm: Swarm, seed: number): Swarm {
-  const draw = new Draw(seed + witnessDraws);
+  const draw = new Draw(randomStream(seed, "witness"));
   const machines = draw.of([3, 3, 5]);
   const settings = { ...swarm.settings, "witness-log-size": draw.of(["64kb", "1gb"]) };
   return { ...swarm, machines, witness: `n${machines}`, settings, isUpgraded: false };
 }
 
-/** Draws of their own, behind all seeds. */
-const witnessDraws = 2 ** 42;
-const leaseDraws = 2 ** 40;
 const machinesMax = 12;
 const slowDisksEvery = 5;
 
@@ -140,8 +138,8 @@ function drawFaults(draw: Draw, kinds: readonly FaultKind[]): Map<FaultKind, num
 class Draw {
   readonly #random: SeededRandom;
 
-  constructor(seed: number) {
-    this.#random = new SeededRandom(seed);
+  constructor(random: SeededRandom) {
+    this.#random = random;
   }
 
   /** An integer in [`low`, `high`]. */

@@ -97,6 +97,15 @@ export const rules: readonly Rule[] = [
       "fdatasync(fd, done);",
     ].map((text) => ({ path: "src/server/x.ts", text })),
   },
+  {
+    name: "no part of a simulated history draws from the world's seed: randomStream gives it a stream of its own",
+    applies: (path) => /^test\/sim\/(?!world\/|random-stream)/.test(path) && !path.endsWith(".test.ts"),
+    violations: ({ path, code }) => matchesOf(path, code, /\bnew SeededRandom\([^)]*\bseed\b/g),
+    broken: ["new SeededRandom(seed);", "new SeededRandom(this.#seed, 5);"].map((text) => ({
+      path: "test/sim/x.ts",
+      text,
+    })),
+  },
   rawRule(
     "no switching off of the type checker",
     everywhere,

@@ -5,13 +5,12 @@ import { ArchiveError } from "../../../src/archive/archive-error.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
+import { randomStream } from "../random-stream.ts";
 import { changingPrefix } from "../shards/prefix-trial.ts";
 import { clustersOf, keysInSlot, restoredCut, restoredState, verifyAll } from "./restores.ts";
 import { VirtualStore } from "./virtual-store.ts";
 
 const archiveEvery = 3;
-/** Draws of their own, behind all seeds. */
-const archiveDraws = 2 ** 41;
 const restoreCount = 5;
 const catchUpMsMax = 30_000;
 
@@ -23,7 +22,7 @@ export class ArchiveTrial {
 
   /** Null for a seed without an archive. To be called before any machine of `world` starts. */
   static of(seed, world) {
-    return seed % archiveEvery === 1 ? new ArchiveTrial(new SeededRandom(seed + archiveDraws), world) : null;
+    return seed % archiveEvery === 1 ? new ArchiveTrial(randomStream(seed, "archive-trial"), world) : null;
   }
 
   constructor(random, world) {

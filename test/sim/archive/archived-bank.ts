@@ -4,6 +4,7 @@ import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
 import type { CutMode } from "../../../src/cli/archive/shard-cuts.ts";
+import { randomStream } from "../random-stream.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { clustersOf, restoredCut } from "./restores.ts";
@@ -24,8 +25,10 @@ export class ArchivedBank {
   constructor(seed: number, settings: Readonly<Record<string, string>> = {}) {
     const world = new VirtualWorld({ seed, machines: 0, isWatched: false });
     this.world = world;
-    this.#random = new SeededRandom(seed);
-    this.store = new VirtualStore(world.time, new SeededRandom(seed), { "archive-interval": "50" });
+    this.#random = randomStream(seed, "archived-bank");
+    this.store = new VirtualStore(world.time, new SeededRandom(this.#random.uint32()), {
+      "archive-interval": "50",
+    });
     world.network.objectStore = this.store;
     this.shards = ["a", "b", "c"].map(
       (prefix) =>

@@ -6,6 +6,7 @@ import { ArchivedBank, total } from "../archive/archived-bank.ts";
 import { testHistories } from "../histories.ts";
 
 const smallLog = { "log-max-file-size": "4kb" };
+const roundsMax = 40;
 
 /** Makes the first shard upload a snapshot. */
 function uploadSnapshot(bank: ArchivedBank): void {
@@ -27,7 +28,12 @@ testHistories(
     const { mover, store, world } = bank;
     const counts = { "cut back": 0, "torn without the cut": 0 };
     bank.start();
-    for (let round = 0; round < sized({ quick: 4, long: 8 }); round++) {
+    const roundsMin = sized({ quick: 4, long: 8 });
+    for (
+      let round = 0;
+      round < roundsMin || (round < roundsMax && Object.values(counts).includes(0));
+      round++
+    ) {
       if (round % 4 === 2) store.cutOff.add(world.machines[world.random.below(3)]!.name);
       if (round % 4 === 0) store.cutOff.clear();
       mover.act();

@@ -209,11 +209,12 @@ test("with all disks full reads go on, through a leader's death and a power cut 
   // One after the other finds out and hands over, until those who have are a majority: the last one stays.
   world.runUntil("a majority is full", () => {
     fill(world, leaderName(world));
-    world.run(500);
-    return world.machines.filter(isFull).length >= 2 && world.leader !== undefined;
+    // A follower that is behind is full only until it has used the rest of its segment.
+    world.run(3000);
+    const { leader } = world;
+    return leader !== undefined && world.machines.every((machine) => machine === leader || isFull(machine));
   });
   const last = world.leader as VirtualMachine;
-  for (const machine of world.machines) if (machine !== last) expect(isFull(machine)).toBe(true);
   world.run(3000);
   expect(world.leader).toBe(last);
   const refused = (): void => expect(ask(world, leaderName(world), "DEL", filler)).toStartWith("-MISCONF ");

@@ -94,6 +94,9 @@ describe("a leader with quorum-reads lease", () => {
 
   test("names followers their read index without a round", () => {
     const world = clusterOf(5, { "follower-proxy": "yes" });
+    // A delayed message lets a lease end.
+    world.network.character = { ...world.network.character, slowEvery: 0 };
+    world.run(100);
     const leader = leaderOf(world);
     expect(get(world, leader)).toBe("(nil)");
     // The followers save their first lease grants.

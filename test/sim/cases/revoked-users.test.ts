@@ -45,10 +45,15 @@ long(test)("on shards, a pipeline ends at the change of its user, on a leader an
 function behindChange(world, talk, change, line) {
   const admin = new Talk(world, "n1");
   const heals = ["n2", "n3"].map((name) => world.network.cut(name, "n1"));
-  admin.send(change);
-  world.run(5);
-  talk.send(line);
-  world.run(5);
+  const { member } = world.machine("n1").process.node;
+  for (const [sender, text] of [
+    [admin, change],
+    [talk, line],
+  ]) {
+    const { lastIndex } = member.raft;
+    sender.send(text);
+    world.runUntil(`${text} is logged`, () => member.raft.lastIndex > lastIndex);
+  }
   for (const heal of heals) heal();
   expect(admin.ask()).toEqual(["OK"]);
   return talk.ask().join();

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
+import { runUntilSeen } from "../histories.ts";
 import { runWitnessSeed } from "../history.ts";
 import { runReplacementSeed, runWitnessMachineSeed } from "../machines/machine-history.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
@@ -27,15 +28,11 @@ function witnessWorld(options = {}) {
 
 long(
   test.each([
-    ["a leader that loses its disk", runWitnessSeed, 37, "witness-backlog-wipe"],
-    ["a restored disk", runWitnessMachineSeed, 5, "restored-disk"],
-    ["a partitioned voter that is replaced", runReplacementSeed, 2, "replace-partitioned"],
+    ["a leader that loses its disk", (seed) => runWitnessSeed(seed, { kinds: [] }), "witness-backlog-wipe"],
+    ["a restored disk", runWitnessMachineSeed, "restored-disk"],
+    ["a partitioned voter that is replaced", runReplacementSeed, "replace-partitioned"],
   ]),
-)("a history with a witness and %s holds", async (_, run, seed, fault) => {
-  const { failure, faults } = await run(seed);
-  expect(failure).toBeNull();
-  expect(faults[fault], `${fault} strikes; if not, choose another seed`).toBeGreaterThan(0);
-});
+)("a history with a witness and %s holds", (_, run, fault) => runUntilSeen([fault], run));
 
 /** Writes `count` values of 8 kB while n2 is off. Then n2 returns, and the leader n1 fails. */
 function failWithBacklog(count, meanwhile = () => undefined) {

@@ -7,7 +7,8 @@
 //
 // A follower with a tier keeps no space for all of its data. If the leader's snapshot does not fit, it gets the space that it asks for.
 
-import { SeededRandom } from "../../../src/base/random.ts";
+import type { SeededRandom } from "../../../src/base/random.ts";
+import { randomStream } from "../random-stream.ts";
 import { type Procedure, runProcedure, type Wait } from "../procedure.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import type { FaultContext } from "./fault-context.ts";
@@ -40,7 +41,7 @@ export class SmallDisks {
 
   /** Null for the seeds without small disks. */
   static of(seed: number): SmallDisks | null {
-    return seed % smallDisksEvery === 2 ? new SmallDisks(new SeededRandom(seed, smallDisksEvery)) : null;
+    return seed % smallDisksEvery === 2 ? new SmallDisks(randomStream(seed, "small-disks")) : null;
   }
 
   constructor(random: SeededRandom) {

@@ -3,8 +3,9 @@
 // budget allows it, the leader may lose its disk. The witness then has to pass its entries on. If it has dropped some, the cluster has
 // to wait for a node that has them.
 
-import { SeededRandom } from "../../../src/base/random.ts";
+import type { SeededRandom } from "../../../src/base/random.ts";
 import { awaitedNodes } from "../../../src/node/membership/copies.ts";
+import { randomStream } from "../random-stream.ts";
 import { type Procedure, runProcedure } from "../procedure.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { wipeDisk } from "./disk-faults.ts";
@@ -32,7 +33,7 @@ export class WitnessBacklog {
   #isBusy = false;
 
   constructor(seed: number) {
-    this.#random = new SeededRandom(seed, strikeEvery);
+    this.#random = randomStream(seed, "witness-backlog");
   }
 
   /** The faults should not end yet. */

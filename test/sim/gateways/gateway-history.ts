@@ -6,6 +6,7 @@ import { keySlot } from "../../../src/base/key-slot.ts";
 import { messageOf } from "../../../src/base/message-of.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { featureLevel } from "../../../src/base/version.ts";
+import { randomStream } from "../random-stream.ts";
 import type { HistoryOptions, SeedResult } from "../history.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import { TransactionWatch } from "../shards/transaction-watch.ts";
@@ -50,7 +51,7 @@ class GatewayHistory {
   #application: Application | null = null;
 
   constructor(seed: number, traceLinesMax: number) {
-    const random = new SeededRandom(seed);
+    const random = randomStream(seed, "gateway-history");
     this.#seed = seed;
     this.#random = random;
     do this.#swarm = drawSwarm(random.uint32());

@@ -2,9 +2,9 @@
 // the gateways are g1, g2, …. Shard 0 has all slots at first.
 
 import { keySlot } from "../../../src/base/key-slot.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
 import { featureLevel } from "../../../src/base/version.ts";
 import { levelOfShard } from "../../../src/shard-state/remote-levels.ts";
+import { randomStream } from "../random-stream.ts";
 import { Talk } from "../cases/talk.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
@@ -73,7 +73,7 @@ export class GatewayWorld {
           settingsOf: (name) => (hasWitness && name === `${prefix}n${machines}` ? { role: "witness" } : {}),
         }),
     );
-    this.#mover = new MoveMaker(this.shards, new SeededRandom(seed), []);
+    this.#mover = new MoveMaker(this.shards, randomStream(seed, "gateway-world"), []);
   }
 
   /** Forms one cluster of all shards. */

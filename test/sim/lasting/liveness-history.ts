@@ -2,6 +2,7 @@
 // three shards, half of the time with witnesses. progress-check.ts says what must hold.
 
 import { SeededRandom } from "../../../src/base/random.ts";
+import { randomStream } from "../random-stream.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import type { HistoryOptions, SeedResult } from "../history.ts";
 import { LastingFaults } from "./lasting-faults.ts";
@@ -13,7 +14,7 @@ export function runLivenessSeed(
   seed: number,
   { traceLinesMax = 0 }: HistoryOptions = {},
 ): Promise<SeedResult> {
-  const random = new SeededRandom(seed);
+  const random = randomStream(seed, "liveness-history");
   const shards = [1, 1, 2, 3][seed % 4]!;
   const machines = shards === 1 && random.below(3) === 0 ? 5 : 3;
   const settings = {

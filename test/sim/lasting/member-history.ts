@@ -1,7 +1,8 @@
 // A history with lasting faults (liveness-history.ts) in a cluster that a script has started, with spares and perhaps a witness. Before the
 // faults, its machines are rebooted, stopped, wiped, restored and replaced (member-events.ts).
 
-import { SeededRandom } from "../../../src/base/random.ts";
+import type { SeededRandom } from "../../../src/base/random.ts";
+import { randomStream } from "../random-stream.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import type { HistoryOptions, SeedResult } from "../history.ts";
 import { LastingFaults } from "./lasting-faults.ts";
@@ -12,7 +13,7 @@ export function runMemberLivenessSeed(
   seed: number,
   { traceLinesMax = 0 }: HistoryOptions = {},
 ): Promise<SeedResult> {
-  const random = new SeededRandom(seed);
+  const random = randomStream(seed, "member-history");
   const voterCount = random.below(4) === 0 ? 5 : 3;
   const machines = voterCount + [0, 1, 2, 2][random.below(4)]!;
   const hasWitness = random.below(2) === 0;

@@ -9,8 +9,8 @@
 //
 // The cluster may have a witness. With `replacesMachines`, replacements.ts takes the place of those events, and no write may be lost.
 
-import { SeededRandom } from "../../../src/base/random.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
+import { randomStream } from "../random-stream.ts";
 import { FaultBudget } from "../faults/fault-budget.ts";
 import { FaultContext } from "../faults/fault-context.ts";
 import { FaultInjector } from "../faults/fault-injector.ts";
@@ -78,7 +78,7 @@ class MachineHistory {
   #powerCut = new Set();
 
   constructor(seed, { traceLinesMax = 0, hasWitness = false, replacesMachines = false }) {
-    const random = new SeededRandom(seed + 2 ** 41);
+    const random = randomStream(seed, "machine-history");
     const sizes = replacesMachines ? [3, 3, 5] : [1, 2, 3, 3, 3, 3, 3, 3, 5, 5];
     const drawn = { ...drawSwarm(seed, otherFaults), machines: sizes[random.below(sizes.length)] };
     const swarm = hasWitness ? withWitness(drawn, seed) : drawn;

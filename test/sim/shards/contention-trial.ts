@@ -2,7 +2,7 @@
 // leave their keys undeclared. Afterwards many clients at once do the same in transactions: each of them must get its turn.
 
 import { assert } from "../../../src/base/assert.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
+import { randomStream } from "../random-stream.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { CounterBook } from "./counter-book.ts";
 import { ContendingClients } from "./contending-clients.ts";
@@ -30,7 +30,7 @@ export class ContentionTrial {
   /** Null for the seeds without a hot key. */
   static of(seed, world, tags) {
     return seed % contentionEvery === 0
-      ? new ContentionTrial(new SeededRandom(seed, contentionEvery), world, tags)
+      ? new ContentionTrial(randomStream(seed, "contention-trial"), world, tags)
       : null;
   }
 

@@ -2,8 +2,8 @@
 // fills it. Database 4 is pinned and unpinned whenever it is empty, while a client writes and deletes keys there: none may get lost.
 
 import { assert } from "../../../src/base/assert.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
 import { formatPins, pinnedSlot } from "../../../src/shard-state/pins.ts";
+import { randomStream } from "../random-stream.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { TrialClients } from "./trial-clients.ts";
 
@@ -27,7 +27,7 @@ export class PinTrial {
 
   /** Null for the seeds without pins. */
   static of(seed, world, tags) {
-    return seed % pinsEvery === 4 ? new PinTrial(new SeededRandom(seed, pinsEvery), world, tags) : null;
+    return seed % pinsEvery === 4 ? new PinTrial(randomStream(seed, "pin-trial"), world, tags) : null;
   }
 
   constructor(random, world, tags) {

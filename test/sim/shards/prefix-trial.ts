@@ -3,7 +3,7 @@
 
 import { assert } from "../../../src/base/assert.ts";
 import { keySlot } from "../../../src/base/key-slot.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
+import { randomStream } from "../random-stream.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { CounterBook } from "./counter-book.ts";
 import { TrialClients } from "./trial-clients.ts";
@@ -27,7 +27,7 @@ export class PrefixTrial {
   /** Null for the seeds without prefixes. */
   static of(seed, world, tags) {
     return seed % prefixesEvery === 1
-      ? new PrefixTrial(new SeededRandom(seed, prefixesEvery), world, tags)
+      ? new PrefixTrial(randomStream(seed, "prefix-trial"), world, tags)
       : null;
   }
 

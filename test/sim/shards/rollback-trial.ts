@@ -4,7 +4,7 @@
 
 import { assert } from "../../../src/base/assert.ts";
 import { keySlot } from "../../../src/base/key-slot.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
+import { randomStream } from "../random-stream.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { CounterBook } from "./counter-book.ts";
 import { TrialClients } from "./trial-clients.ts";
@@ -41,7 +41,7 @@ export class RollbackTrial {
   /** Null for the seeds without such scripts. */
   static of(seed, world, tags) {
     return seed % rollbackEvery === 0
-      ? new RollbackTrial(new SeededRandom(seed, rollbackEvery), world, tags)
+      ? new RollbackTrial(randomStream(seed, "rollback-trial"), world, tags)
       : null;
   }
 

@@ -4,7 +4,7 @@
 // their indexes after a few changes.
 
 import { assert } from "../../../src/base/assert.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
+import { randomStream } from "../random-stream.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { TrialClients } from "./trial-clients.ts";
 
@@ -25,9 +25,7 @@ export class SearchTrial {
 
   /** Null for the seeds without an index. */
   static of(seed, world, tags) {
-    return seed % searchEvery === 2
-      ? new SearchTrial(new SeededRandom(seed, searchEvery), world, tags)
-      : null;
+    return seed % searchEvery === 2 ? new SearchTrial(randomStream(seed, "search-trial"), world, tags) : null;
   }
 
   constructor(random, world, tags) {

@@ -7,6 +7,7 @@ import { keySlot } from "../../../src/base/key-slot.ts";
 import { messageOf } from "../../../src/base/message-of.ts";
 import { type Random, SeededRandom } from "../../../src/base/random.ts";
 import { slotOfKey } from "../../../src/shard-state/pins.ts";
+import { randomStream } from "../random-stream.ts";
 import type { LoadFamily } from "../../workload/family.ts";
 import { counters } from "../../workload/families/counters.ts";
 import { crossShardFamilies } from "../../workload/families/cross-shard-families.ts";
@@ -115,7 +116,7 @@ class ShardedHistory {
   constructor(seed: number, traceLinesMax: number, isOneServer: boolean) {
     this.#seed = seed;
     this.#isOneServer = isOneServer;
-    this.#random = new SeededRandom(seed);
+    this.#random = randomStream(seed, "sharded-history");
     this.#tiers = TierTrial.of(seed);
     this.#whole = new VirtualWorld({ seed, machines: 0, traceLinesMax });
     this.#archive = isOneServer ? null : ArchiveTrial.of(seed, this.#whole);

@@ -21,6 +21,7 @@ import { slotCount } from "../../../src/shard-state/slots.ts";
 import { isReplaced } from "../../../src/shard-state/takeover.ts";
 import { DataDirectory } from "../../../src/storage/data-directory.ts";
 import { segmentSizeBytesMin } from "../../../src/storage/log/segment.ts";
+import { randomStream } from "../random-stream.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { dataPath, virtualPort } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
@@ -53,7 +54,7 @@ class TakeoverHistory {
 
   constructor(seed: number) {
     this.#seed = seed;
-    this.#random = new SeededRandom(seed);
+    this.#random = randomStream(seed, "takeover-history");
     this.#whole = new VirtualWorld({ seed, machines: 0 });
   }
 

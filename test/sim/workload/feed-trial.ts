@@ -3,12 +3,13 @@
 // TTL has removed. A second, short feed takes all keys, so that the replicas' digests cover the entries of every command.
 
 import { assert } from "../../../src/base/assert.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
+import type { SeededRandom } from "../../../src/base/random.ts";
 import { streamAt } from "../../../src/engine/feeds/streams.ts";
 import { movedEvent } from "../../../src/keyspace/feeds/feed.ts";
 import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { compareIds } from "../../../src/values/stream/stream-id.ts";
 import type { StreamEntry } from "../../../src/values/stream/stream-value.ts";
+import { randomStream } from "../random-stream.ts";
 import { unjudged } from "../../workload/conversation.ts";
 import type { Step } from "../../workload/step.ts";
 import { textOf } from "../world/virtual-client.ts";
@@ -45,7 +46,7 @@ export class FeedTrial {
   /** Null for the seeds without a feed. */
   static of(seed: number, world: VirtualWorld, spansShards = false): FeedTrial | null {
     return seed % feedEvery === 3
-      ? new FeedTrial(new SeededRandom(seed, feedEvery), world, spansShards)
+      ? new FeedTrial(randomStream(seed, "feed-trial"), world, spansShards)
       : null;
   }
 

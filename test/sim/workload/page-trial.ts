@@ -2,7 +2,7 @@
 // snapshots. This client adds snapshots that overlap with changes, and checks that a copy does not change with its original.
 
 import { assert } from "../../../src/base/assert.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
+import { randomStream } from "../random-stream.ts";
 import { largeValueCall } from "../../support/large-value-calls.ts";
 import { strayPageCount } from "../../support/page-audit.ts";
 import { textOf } from "../world/virtual-client.ts";
@@ -23,7 +23,7 @@ export class PageTrial {
 
   constructor(seed, world) {
     this.#world = world;
-    this.#random = new SeededRandom(seed, types.length);
+    this.#random = randomStream(seed, "page-trial");
     this.#types = [0, 1].map(() => types[this.#random.below(types.length)]);
   }
 

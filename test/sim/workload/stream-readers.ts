@@ -3,9 +3,10 @@
 // invariants compare it between replicas too.
 
 import { assert } from "../../../src/base/assert.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
+import type { SeededRandom } from "../../../src/base/random.ts";
 import type { Connection } from "../../../src/peer/connection.ts";
 import { encodeRequests } from "../../../src/resp/request-encoder.ts";
+import { randomStream } from "../random-stream.ts";
 import { plainStation } from "../world/virtual-network.ts";
 import { virtualPort } from "../world/virtual-process.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
@@ -32,7 +33,7 @@ export class StreamReaders {
 
   private constructor(seed: number, world: VirtualWorld) {
     this.#world = world;
-    this.#random = new SeededRandom(seed);
+    this.#random = randomStream(seed, "stream-readers");
   }
 
   /** Null for a seed without readers. */

@@ -1,8 +1,9 @@
 // Tiers in a part of the histories. Each machine has a budget of its own, most of them tiny and some none. Without shards the budgets change, followers fall behind, and
 // the tier's files get flipped bits and unreadable sectors, or get lost. Slow reads and full disks come from the faults of the disk.
 
-import { SeededRandom } from "../../../src/base/random.ts";
+import type { SeededRandom } from "../../../src/base/random.ts";
 import { filesOf } from "../../../src/node/tier/tiering.ts";
+import { randomStream } from "../random-stream.ts";
 import type { FaultContext } from "../faults/fault-context.ts";
 import { leftBehind } from "../faults/left-behind.ts";
 import { type Procedure, runProcedure } from "../procedure.ts";
@@ -31,7 +32,7 @@ export class TierTrial {
 
   /** Null for the seeds without tiers. */
   static of(seed: number): TierTrial | null {
-    return seed % tierEvery === 1 ? new TierTrial(new SeededRandom(seed, tierEvery)) : null;
+    return seed % tierEvery === 1 ? new TierTrial(randomStream(seed, "tier-trial")) : null;
   }
 
   constructor(random: SeededRandom) {

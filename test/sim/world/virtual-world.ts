@@ -8,9 +8,8 @@
 //     world.run(500);
 //     world.settle();                               // heals everything, waits until all agree, compares the replicas
 //
-// `TRACE=1` prints what the nodes log, with the virtual time.
+// `TRACE=1` prints what the nodes log, with the virtual time. `TIMING=1`, or any other number, gives every seed other delays and node ids.
 
-import { JoinCheck } from "../../../src/node/membership/join-check.ts";
 import { assert } from "../../../src/base/assert.ts";
 import type { Logger } from "../../../src/base/logger.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
@@ -64,6 +63,7 @@ const usualSettings: Settings = {
   "proxy-response-timeout": "2000",
 };
 
+const timing = Number(process.env["TIMING"] ?? 0);
 const callLimitMs = 20_000;
 const settleLimitMs = 30_000;
 
@@ -81,7 +81,7 @@ export class VirtualWorld {
 
   constructor(options: WorldOptions) {
     this.#options = options;
-    this.random = new SeededRandom(options.seed);
+    this.random = new SeededRandom(options.seed, timing);
     const whole = options.within?.world;
     this.time = whole?.time ?? new VirtualTime();
     this.observers = whole?.observers ?? [];
@@ -163,11 +163,8 @@ export class VirtualWorld {
     // Unless its disk was prepared with one.
     if (this.machine(first).process?.node.clusterId === "")
       this.expectCall(first, ["RAFT.CLUSTER", "INIT"], /^OK /);
-    for (const { name } of this.machines.slice(1)) {
-      withoutJoinCheck(() =>
-        this.expectCall(name, ["RAFT.CLUSTER", "JOIN", `${first}:${virtualPort}`], /^OK$/),
-      );
-    }
+    for (const { name } of this.machines.slice(1))
+      this.expectCall(name, ["RAFT.CLUSTER", "JOIN", `${first}:${virtualPort}`], /^OK$/);
     this.settle();
   }
 
@@ -289,18 +286,4 @@ function rests(machines: readonly VirtualMachine[]): boolean {
     if (status === undefined || !members.includes(status.nodeId)) return true;
     return status.log.lastAppliedIndex === lastAppliedIndex && status.leaderId === leader.nodeId;
   });
-}
-
-/**
- * The calls of the address check would change the timing of all that follows, for which cases have chosen their seeds. Nodes that join
- * later, or by their options, are checked.
- */
-function withoutJoinCheck(join: () => void): void {
-  const { admit } = JoinCheck.prototype;
-  JoinCheck.prototype.admit = (_, done) => done(null);
-  try {
-    join();
-  } finally {
-    JoinCheck.prototype.admit = admit;
-  }
 }

@@ -250,6 +250,9 @@ export const ruleLevels = {
   recordsTimedOutMembers: 18,
   /** The membership records `bootstrap-expect` until the cluster has that many voters. */
   recordsExpectedVoters: 18,
+
+  /** Members tell each other the hash of their `requirepass`. */
+  comparesPasswords: 19,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -33,6 +33,8 @@ export function describeFrame({ type, fields, body }: FrameParts, requestTerm: T
       return `report question, committed ${fields[1]}@${fields[2]}`;
     case frameType.report:
       return `report, term ${fields[3]}, committed ${fields[5]}`;
+    case frameType.password:
+      return "hash of requirepass";
     case frameType.proxyRequests:
       return describeRequests(fields, body);
     case frameType.proxyResponses:

@@ -48,6 +48,8 @@ export const frameType = {
   proxyPart: 16,
   proxyAck: 17,
   proxyPause: 18,
+  /** The hash of the sender's `requirepass` (`report-codec.ts`). */
+  password: 19,
 } as const;
 
 export type FrameType = (typeof frameType)[keyof typeof frameType];

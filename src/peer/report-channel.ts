@@ -1,12 +1,15 @@
 // Carries the questions and answers of report-codec.ts, and holds a leader's frames back until the node has compared its log with that
 // leader's. Nodes below feature level 17 know neither, and their frames are never held.
 
+import { rulesAt } from "../base/level-rules.ts";
 import type { NodeId, Term } from "../raft/types.ts";
 import { type Frame, frameType } from "./frame.ts";
+import { levelOfVersion } from "./hello.ts";
 import type { IncomingLink, IncomingLinks } from "./incoming-link.ts";
 import type { Link } from "./link.ts";
 import type { OutgoingPeer } from "./outgoing-peer.ts";
 import {
+  decodePassword,
   decodeReport,
   decodeReportQuestion,
   encodeReport,
@@ -21,6 +24,8 @@ export interface ReportListener {
   /** `answer` may be called later, or never. */
   asked(from: NodeId, question: ReportQuestion, answer: (report: Report) => void): void;
   answered(from: NodeId, report: Report): void;
+  /** `hash` is as from `decodePassword`. */
+  toldPassword(from: NodeId, hash: string): void;
   /** Whether entries, heartbeats and snapshots of `id` as the leader of `term` may be handled now. If not, they wait for `release`. */
   admitsLeader(id: NodeId, term: Term): boolean;
 }
@@ -66,6 +71,14 @@ export class ReportChannel {
     return link !== null;
   }
 
+  /** Sends it on both control links, so that it arrives before a vote does. */
+  tellPassword(id: NodeId, hash: string): void {
+    const { incoming, peerOf } = this.#options;
+    for (const end of [peerOf(id)?.control, incoming.get(id, "control")])
+      if (end !== undefined && rulesAt(levelOfVersion(end.version)).comparesPasswords)
+        end.link?.send(frameType.password, [], [Buffer.from(hash, "hex")]);
+  }
+
   /** Handles the frames of `id` that were held. Those that are still not admitted are dropped. */
   release(id: NodeId): void {
     this.#isReleasing = true;
@@ -90,9 +103,15 @@ export class ReportChannel {
     return true;
   }
 
-  /** A question or an answer has come from `from` on `link`. Returns what is wrong with it, if anything. */
+  /** One of those frames has come from `from` on `link`. Returns what is wrong with it, if anything. */
   frame(from: NodeId, link: Link, frame: Frame): string | null {
     const { listener, peerOf } = this.#options;
+    if (frame.type === frameType.password) {
+      const hash = decodePassword(frame.fields, frame.body);
+      if (hash === null) return "malformed password hash";
+      listener?.toldPassword(from, hash);
+      return null;
+    }
     if (frame.type === frameType.reportQuestion) {
       const question = decodeReportQuestion(frame.fields, frame.body.length);
       if (typeof question === "string") return `malformed report question: ${question}`;

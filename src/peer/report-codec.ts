@@ -1,7 +1,8 @@
-// The two frames by which members compare their logs and clocks (node/agreement). They travel on control links, in either direction.
+// The frames by which members compare their logs, clocks and passwords (node/agreement). They travel on control links, in either direction.
 //
 //   question   [askedMs, index, term, wantsConfirmation]
 //   answer     the fields of `Report`, in their order; the body has its `terms` as pairs of IEEE doubles
+//   password   no fields; the body is the SHA-256 of the sender's `requirepass`, or empty without one
 
 import type { LogIndex, Term } from "../raft/types.ts";
 import { FieldReader, type HeaderField } from "./header-codec.ts";
@@ -47,6 +48,7 @@ export interface Report {
 /** The most terms that a node remembers and sends. */
 export const termStartsMax = 256;
 const termStartBytes = 16;
+const passwordHashBytes = 32;
 
 /** The header of a question, which has no body. */
 export function encodeReportQuestion(question: ReportQuestion): HeaderField[] {
@@ -100,6 +102,12 @@ export function decodeReport(fields: readonly HeaderField[], body: Uint8Array): 
     terms: termStartsIn(body, reader),
   };
   return reader.result(report, 0);
+}
+
+/** The hash in a password frame as hex digits, or "" for none. Null if the frame is malformed. */
+export function decodePassword(fields: readonly HeaderField[], body: Uint8Array): string | null {
+  const isValid = fields.length === 0 && (body.length === 0 || body.length === passwordHashBytes);
+  return isValid ? Buffer.from(body).toString("hex") : null;
 }
 
 function termStartsIn(body: Uint8Array, reader: FieldReader): TermStart[] {

@@ -98,7 +98,7 @@ export interface TransportSource {
 /** How long a former member is still connected to, so that it can be told. */
 const lingerMs = 5000;
 
-const reportFrames: readonly number[] = [frameType.reportQuestion, frameType.report];
+const reportFrames: readonly number[] = [frameType.reportQuestion, frameType.report, frameType.password];
 
 /** Which frames may come in on which link. Nobody listens where the heartbeat thread speaks; links of other shards are in remote-shard-links.ts. */
 const allowedFrames: Readonly<Record<Direction, Readonly<Record<Channel, readonly number[]>>>> = {

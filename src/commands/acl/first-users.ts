@@ -78,7 +78,7 @@ function knownRules({ rules }: DeclaredUser, table: CommandTable): { rules: stri
  */
 function followNodePassword(users: Map<string, User>, password: string, table: CommandTable): void {
   const usual = User.initial(defaultUserName, table);
-  usual.settleNodePassword(password === "" ? null : passwordHash(password));
+  usual.settleNodePasswords(password === "" ? [] : [passwordHash(password)]);
   if (users.get(defaultUserName)?.listedText === usual.listedText) users.delete(defaultUserName);
 }
 

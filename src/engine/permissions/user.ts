@@ -134,12 +134,12 @@ export class User {
     return this.isEnabled && (this.needsNoPassword || includesHash(this.passwords, passwordHash(password)));
   }
 
-  /** Puts the hash of the node's requirepass, null when it has none, in the place where it counts. */
-  settleNodePassword(hash: string | null): void {
+  /** Puts the hashes of requirepass in the place where they count. */
+  settleNodePasswords(hashes: readonly string[]): void {
     if (!this.hasNodePassword) return;
     this.hasNodePassword = false;
-    if (hash !== null) this.#addPassword(hash);
-    else if (this.#passwords.size === 0) this.needsNoPassword = true;
+    for (const hash of hashes) this.#addPassword(hash);
+    if (this.#passwords.size === 0) this.needsNoPassword = true;
   }
 
   /** Takes the rules in turn; an error reply, or null when all were right. After an error the user is good for nothing. */

@@ -18,6 +18,7 @@ import type { MessageKind } from "../../server/messaging/applied-changes.ts";
 import type { Field } from "../../server/metrics/info-section.ts";
 import { hasRemoteShards } from "../../shard-state/sharded-cluster.ts";
 import { gatewayAddressOf, GatewaySession, type SessionEnvironment } from "./gateway-session.ts";
+import { GatewayUsers } from "./gateway-users.ts";
 import { MemberViews } from "./member-view.ts";
 import { MessageBacklog } from "./message-backlog.ts";
 import { RelayedLink } from "./relayed-link.ts";
@@ -63,6 +64,7 @@ export class GatewayService {
   readonly #withHeartbeats = new Set<GatewaySession>();
   readonly #views: MemberViews;
   readonly #tickets: Tickets;
+  readonly #users: GatewayUsers;
   /** The one that the sessions have followed. */
   #ticketsRevision = 0;
   #backlog = new MessageBacklog();
@@ -84,6 +86,7 @@ export class GatewayService {
     this.#options = options;
     this.#views = new MemberViews(options.config);
     this.#tickets = new Tickets(options.config, options.clock);
+    this.#users = new GatewayUsers(options.server.access);
     options.config.onChange("requirepass", () => this.usersChanged());
     onLinkRulesChanged(options.config, (problemOf) =>
       this.#closeWhere(
@@ -155,6 +158,7 @@ export class GatewayService {
     const session = new GatewaySession(connection, hello, {
       ...this.#options,
       heartbeats,
+      users: this.#users,
       ...{ member, options, views: this.#views, tickets: this.#tickets, backlog: this.#backlog },
       closeOthers: (kept) => {
         for (const other of [...this.#sessions])
@@ -176,6 +180,7 @@ export class GatewayService {
   /** To be called after entries have been applied, and when the member's role may have changed. Cheap. */
   poll(): void {
     const member = this.#currentMember();
+    if (member !== null && this.#users.follow(member)) this.#followUsers();
     if (member !== null) this.#followSharding(member);
     if (member !== null) this.#followLevels(member);
     if (this.#timer === null && member !== null && hasGatewaySubscribers(member)) this.#keepRecording();
@@ -225,11 +230,14 @@ export class GatewayService {
       "its user has been revoked",
       ({ creation, user }) => !access.allows(user, linkArgs) || access.user(user)?.creation !== creation,
     );
+    this.poll();
+  }
+
+  #followUsers(): void {
     for (const session of this.#sessions) {
       session.users.followUsers();
       session.checkTracking();
     }
-    this.poll();
   }
 
   /** The fields of INFO gateways. */

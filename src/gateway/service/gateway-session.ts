@@ -36,6 +36,7 @@ import { isRefusedOnGateway } from "../commands.ts";
 import { encodedTexts, type MemberView, positionId, viewId } from "../protocol.ts";
 import { optionOfOneNodeIn, withoutSecrets } from "./configuration-calls.ts";
 import { GatewaySubscriptions } from "./gateway-subscriptions.ts";
+import type { GatewayUsers } from "./gateway-users.ts";
 import { LocalCalls } from "./local-calls.ts";
 import { askOutcomes } from "./lost-outcomes.ts";
 import { hasHistory, positionOf, type MemberViews } from "./member-view.ts";
@@ -55,6 +56,7 @@ export interface SessionEnvironment extends Pick<
   readonly server: Server;
   readonly views: MemberViews;
   readonly tickets: Tickets;
+  readonly users: GatewayUsers;
   readonly backlog: MessageBacklog;
   readonly keys: PushedChangesOptions["keys"];
   /** Closes the other links of the session's gateway. */
@@ -108,7 +110,7 @@ export class GatewaySession implements TargetSession {
     });
     this.link = this.#frames.link;
     this.users = new ProvenUsers({
-      ...{ access: server.access, clock, tickets },
+      ...{ access: environment.users, clock, tickets },
       catchUp: (done) => {
         if (environment.member.disposition === "serve") done(true);
         else if (!environment.node.catchUp(done)) done(false);

@@ -1,6 +1,6 @@
 // Asks the other members for their reports (peer/report-codec.ts), and answers their questions. A member is asked when a link to it opens,
 // before this node follows it, and once a second while this node is not idle. Its clock goes to cluster-clock.ts, and what it says about
-// the logs to history-check.ts.
+// the logs to history-check.ts. The passwords that members tell go to voter-passwords.ts.
 
 import type { ReportListener } from "../../peer/report-channel.ts";
 import type { Report, ReportQuestion } from "../../peer/report-codec.ts";
@@ -8,9 +8,12 @@ import type { NodeId, Term } from "../../raft/types.ts";
 import { ConfirmedAnswers } from "../membership/confirmed-answers.ts";
 import type { ClusterClock } from "./cluster-clock.ts";
 import { HistoryCheck, type HistoryCheckOptions } from "./history-check.ts";
+import { VoterPasswords } from "./voter-passwords.ts";
 
 export interface MemberReportsOptions extends HistoryCheckOptions {
   readonly clock: ClusterClock;
+  /** `changed` is called when another member has a new password. */
+  readonly events: { changed(): void };
 }
 
 interface Reading {
@@ -28,6 +31,7 @@ const readingLifeMs = 15_000;
 /** One for each member. */
 export class MemberReports implements ReportListener {
   readonly history: HistoryCheck;
+  readonly passwords = new VoterPasswords();
 
   readonly #options: MemberReportsOptions;
   readonly #confirmations = new ConfirmedAnswers();
@@ -83,7 +87,21 @@ export class MemberReports implements ReportListener {
     this.#unanswered.add(id);
   }
 
+  /** Sets this node's password. Cheap if it has not changed. */
+  tellPassword(hash: string): void {
+    const { member } = this.#options;
+    if (!this.passwords.record(member.id, hash)) return;
+    for (const { id } of member.members) member.transport.reports.tellPassword(id, hash);
+  }
+
+  toldPassword(from: NodeId, hash: string): void {
+    if (this.passwords.record(from, hash)) this.#options.events.changed();
+  }
+
   linked(id: NodeId): void {
+    const { member } = this.#options;
+    const hash = this.passwords.of(member.id);
+    if (hash !== undefined) member.transport.reports.tellPassword(id, hash);
     this.history.forget(id);
     this.ask(id);
     this.setClock();

@@ -288,12 +288,24 @@ export class AccessControl implements AccessPort {
     this.denials.add(attempt, wallMs(), count);
   }
 
-  #findDefault(): User {
-    const { commands } = this.#options;
-    const user = usersOf(this.#definitions, commands).draft(defaultUserName);
-    if (user.needsNoPassword && this.#isPasswordOwn) user.hasNodePassword = true;
-    user.settleNodePassword(this.#nodePassword);
+  /** The hash of requirepass; null without one, or if the cluster has removed or replaced it. */
+  get nodePassword(): string | null {
+    const hash = this.#nodePassword;
+    return hash !== null && this.#default.passwords.has(hash) ? hash : null;
+  }
+
+  /** The user `default` on a node whose requirepass stands for these hashes. They count even if the user has `nopass`. */
+  defaultWith(hashes: readonly string[]): User {
+    const user = usersOf(this.#definitions, this.#options.commands).draft(defaultUserName);
+    user.hasNodePassword ||= user.needsNoPassword;
+    user.settleNodePasswords(hashes);
     return user;
+  }
+
+  #findDefault(): User {
+    const { needsNoPassword } = usersOf(this.#definitions, this.#options.commands).get(defaultUserName)!;
+    const isRemoved = needsNoPassword && !this.#isPasswordOwn;
+    return this.defaultWith(this.#nodePassword === null || isRemoved ? [] : [this.#nodePassword]);
   }
 
   isClusterLogin(user: string, password: string): boolean {

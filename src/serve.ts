@@ -6,9 +6,10 @@ import { existsSync } from "node:fs";
 import { totalmem } from "node:os";
 import { join } from "node:path";
 import { ArchiveError } from "./archive/archive-error.ts";
-import { archiveSettingsOf, openArchive } from "./archive/open-archive.ts";
+import { archiveAccessOf, archiveSettingsOf, openArchive } from "./archive/open-archive.ts";
 import type { Archive } from "./archive/shard-archive.ts";
 import type { LineLogger } from "./base/line-logger.ts";
+import { messageOf } from "./base/message-of.ts";
 import { allCommands } from "./commands/all-commands.ts";
 import {
   commandExitStatus,
@@ -19,9 +20,11 @@ import {
   startExitStatus,
 } from "./config/config-error.ts";
 import type { Config } from "./config/config.ts";
+import { copiedNotice } from "./config/apply-copied.ts";
 import type { RestartStatus } from "./engine/ports/restart-port.ts";
 import { CommandTable } from "./engine/table.ts";
 import { addressSpaceWarning, demandExecutableMemory } from "./config/executable-memory.ts";
+import { isFirstNode } from "./host/plan.ts";
 import { advertisedAddress, announceableHosts } from "./node/membership/advertised-address.ts";
 import { CommandFailure } from "./node/replica/command-failure.ts";
 import { StoreError } from "./object-store/object-store.ts";
@@ -39,6 +42,7 @@ import { NodeRestart } from "./server/restart/node-restart.ts";
 import { supervisedStatusOf } from "./server/supervised-status.ts";
 import type { SupervisedStatus } from "./server/supervision.ts";
 import { ServingNode } from "./serving-node.ts";
+import { OptionCopier } from "./setup/option-copier.ts";
 import { nodeName } from "./storage/data-directory.ts";
 import { deletionBehind } from "./storage/disk/deleted-file.ts";
 import { DiskError } from "./storage/disk/disk.ts";
@@ -93,6 +97,8 @@ class NodeProcess {
   start(): void {
     const logger = this.#logger;
     this.#process.begin();
+    const copied = copiedNotice(this.#config);
+    if (copied !== null) logger.notice(copied);
     const addressSpace = addressSpaceWarning();
     if (addressSpace !== null) logger.warning(addressSpace);
     for (const folder of removeAbandonedScratchFolders(this.#options.rootDirectory))
@@ -184,6 +190,8 @@ class NodeProcess {
       outsideNetwork: new BunNetwork(this.#clock, undefined, () => this.#security.exitFor("outside")),
       siblings: this.#options.host?.siblings,
       archive: archiveOf(this.#config),
+      archiveAccess: (done) => void this.#archiveAccess().then(done),
+      copier: this.#makeCopier(),
       firstSlots: this.#options.host?.firstSlots,
       announceableHosts: () =>
         announceableHosts(this.#config, { bound: this.#serving.server.bound }).filter((host) =>
@@ -206,6 +214,24 @@ class NodeProcess {
         failed: (error) => this.#endFailed(error),
       },
     });
+  }
+
+  /** The first node of a host copies for all. */
+  #makeCopier(): OptionCopier | undefined {
+    const { host } = this.#options;
+    if (host !== null && !isFirstNode(this.#config.get("dir"))) return undefined;
+    const { restarted, services } = this.#process;
+    return new OptionCopier({ ...this.#options, ...services, restarted, isHosted: host !== null });
+  }
+
+  async #archiveAccess(): Promise<string> {
+    if (this.#config.get("archive-url") === "") return "";
+    try {
+      return JSON.stringify(await archiveAccessOf(archiveSettingsOf(this.#config, process.env)));
+    } catch (error) {
+      this.#logger.warning(`Cannot give the settings of the archive to a new node: ${messageOf(error)}`);
+      return "";
+    }
   }
 
   #endFailed(error: Error): never {

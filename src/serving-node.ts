@@ -34,6 +34,7 @@ export interface ServingNodeOptions extends Omit<ClusterNodeOptions, "events"> {
   readonly machine?: ServerOptions["machine"];
   readonly mappedFiles: ServerOptions["mappedFiles"];
   readonly restart?: ServerOptions["restart"];
+  readonly archiveAccess?: ServerOptions["archiveAccess"];
   /** Lines of the log that could not be written. */
   readonly lostLogLines: () => number;
   /** For encrypted connections. */
@@ -128,6 +129,7 @@ export class ServingNode {
       node: this.#services(),
       shutdown: this.shutdown,
       restart: options.restart,
+      archiveAccess: options.archiveAccess,
       ...(options.memory === undefined ? {} : { memory: options.memory }),
       ...(options.machine === undefined ? {} : { machine: options.machine }),
       mappedFiles: options.mappedFiles,

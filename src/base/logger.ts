@@ -11,3 +11,14 @@ export interface Logger {
   notice(message: string): void;
   warning(message: string): void;
 }
+
+const drop = (): void => undefined;
+
+/** For a check that reports only errors. */
+export const silentLogger: Logger = {
+  showsDebug: false,
+  debug: drop,
+  verbose: drop,
+  notice: drop,
+  warning: drop,
+};

@@ -6,6 +6,7 @@ import { infoFields } from "../health/reply-values.ts";
 import { callRemote, type RemoteCall } from "../node/requests/remote-call.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import type { Credentials } from "../peer/hello.ts";
+import { refusalForNode } from "../resp/link-errors.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import { commandNetwork, isEncrypting } from "./encryption.ts";
 
@@ -72,7 +73,7 @@ export async function reportOf(
   );
   const fields = infoFields(reply);
   if (reply.kind === "unreachable") return { address, problem: reply.reason, fields };
-  if (reply.kind === "error") return { address, problem: reply.text, fields };
+  if (reply.kind === "error") return { address, problem: refusalForNode(reply.text), fields };
   const problem = fields.has("raft_state") ? null : notNodeProblem((name) => fields.get(name) ?? "");
   return { address, problem, fields };
 }

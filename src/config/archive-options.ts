@@ -15,12 +15,14 @@ export const archiveOptions = inGroup("archive", [
     type: "string",
     when: "start",
     check: endpointProblem,
+    sameOn: "none",
     help: "Address of an S3-compatible store other than AWS, such as https://minio.example.com:9000.",
   },
   {
     name: "archive-key-file",
     type: "path",
     when: "start",
+    sameOn: "none",
     help: "Encrypts the archive on the node, with AES-256-GCM. The file has one key per line, each 64 hex digits; the first encrypts, and all decrypt. Without its key, an archive cannot be restored.",
   },
   {
@@ -42,6 +44,7 @@ export const archiveOptions = inGroup("archive", [
     name: "archive-backlog-size",
     ...ranges.size,
     default: "1gb",
+    sameOn: "none",
     help: "How much extra log a node keeps on its disk while the archive is behind. Beyond this, the archive gets a gap and continues with a new snapshot. Writes never wait for the archive.",
   },
 ]);

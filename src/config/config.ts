@@ -6,6 +6,7 @@
 
 import { assert } from "../base/assert.ts";
 import { matchesGlob } from "../base/glob.ts";
+import type { CopiedOptions } from "./copied-options.ts";
 import {
   findInapplicable,
   type Inapplicable,
@@ -28,7 +29,7 @@ import { parseValue } from "./parse-value.ts";
 import { type FirstUsers, noUsers } from "./user-lines.ts";
 
 /** Where a node's own value came from, in the order of who wins. */
-export type OriginKind = "default" | "file" | "environment" | "flag" | "set";
+export type OriginKind = "default" | "copied" | "file" | "environment" | "flag" | "set";
 
 export interface Origin {
   readonly kind: OriginKind;
@@ -143,6 +144,8 @@ export class Config {
   #partOfCluster = false;
   /** Of a cluster that this node founds. */
   firstUsers: FirstUsers = noUsers;
+  /** What this machine has copied from its cluster, whether in force or not. */
+  copied: CopiedOptions | null = null;
 
   /** The value of an option. */
   get<Name extends OptionName>(name: Name): OptionValue<Name> {
@@ -224,14 +227,14 @@ export class Config {
   }
 
   /** As `load`, for a running process whose files have changed: judges and listeners are called as for `set`. */
-  reload(texts: ReadonlyMap<OptionName, string>): string | null {
+  reload(texts: ReadonlyMap<OptionName, string>, origin: Origin = reloaded): string | null {
     const changes = this.#parse(
       new Map(Array.from(texts, ([name, text]) => [this.#setting(name), { name, text }])),
     );
     if (typeof changes === "string") return changes.slice(changes.indexOf(" - ") + 3);
     for (const { setting, text } of changes.options)
-      setting.loaded = { text, origin: setting.loaded?.origin ?? reloaded };
-    this.#apply(changes, reloaded);
+      setting.loaded = { text, origin: setting.loaded?.origin ?? origin };
+    this.#apply(changes, origin);
     return null;
   }
 

@@ -1,5 +1,6 @@
 // From command line, environment and file to a configuration: a flag goes before the environment, that before the file,
-// that before the default. Whatever is wrong, all of it, is in one ConfigError that says where it stands and what would do.
+// that before what the node has copied from its cluster, and that before the default.
+// Whatever is wrong, all of it, is in one ConfigError that says where it stands and what would do.
 
 import { featureLevel } from "../base/version.ts";
 import { applyRole } from "./gateway-role.ts";
@@ -17,6 +18,8 @@ import {
   lineError,
   readConfigurationFile,
 } from "./configuration-file.ts";
+import { applyCopiedOptions } from "./apply-copied.ts";
+import { readCopiedOptions } from "./copied-options.ts";
 import { collectFlags, splitCommandLine } from "./flags.ts";
 import {
   findInapplicable,
@@ -65,6 +68,8 @@ export interface Surroundings {
   readonly subcommands: readonly string[];
   /** Reads what is said of users. Without it that is an error: whoever founds no cluster has no use for it. */
   readonly readUsers?: (access: DeclaredAccess) => FirstUsers | UserProblems;
+  /** For one of several nodes on a machine: gives the machine's `dir` for the node's. */
+  readonly rootOf?: ((dir: string) => string) | undefined;
 }
 
 /** Lines and flags that add to what was said before rather than replace it. */
@@ -203,6 +208,7 @@ class Loader {
     if (contradiction !== null) this.#problems.push(usageError(contradiction, "CONFLICT"));
     const withoutEffect = this.#settlePassedOver();
     this.#settleUsers();
+    if (this.#problems.length === 0 && config.get("role") !== "gateway") this.#loadCopied();
     const conflict = this.#problems.length === 0 ? conflictIn(config) : null;
     if (conflict !== null) this.#problems.push(usageError(conflict, "CONFLICT"));
     const [problem, ...others] = this.#problems;
@@ -216,6 +222,12 @@ class Loader {
       this.#warnings.push(`no effect: ${names.join(", ")} (${why})`);
     }
     return this.#warnings;
+  }
+
+  #loadCopied(): void {
+    const dir = this.config.get("dir");
+    const copied = readCopiedOptions(this.#surroundings.rootOf?.(dir) ?? dir);
+    if (copied !== null) this.#warnings.push(...applyCopiedOptions(this.config, copied, conflictIn));
   }
 
   /** Machines that run several nodes are alike: their first nodes have the port of this one's. */
@@ -359,8 +371,8 @@ function flagText(
   return { text: values.join(" ") };
 }
 
-// Kubernetes gives the pods beside a service named "vlot" a VLOT_PORT=tcp://10.0.0.1:6379 that nobody asked for.
-function isServiceLink(variable: string, text: string): boolean {
+/** Kubernetes gives the pods beside a service named "vlot" a VLOT_PORT=tcp://10.0.0.1:6379 that nobody asked for. */
+export function isServiceLink(variable: string, text: string): boolean {
   return variable === "VLOT_PORT" && /^(tcp|udp|sctp):\/\//.test(text);
 }
 

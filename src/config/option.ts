@@ -37,6 +37,9 @@ export const clientClasses = ["normal", "replica", "pubsub"] as const;
 export type ClientClass = (typeof clientClasses)[number];
 export type BufferLimits = Readonly<Record<ClientClass, BufferLimit>>;
 
+/** `members` are the data nodes and the witnesses. */
+export type NodeSet = "members" | "data-nodes" | "none";
+
 interface RowBase {
   /** As in CONFIG GET, lower case. */
   readonly name: string;
@@ -47,6 +50,13 @@ interface RowBase {
    * data: told to one node it counts on all, and before whatever a node was started with.
    */
   readonly scope?: "cluster";
+  /**
+   * The nodes that should have the same value, which `vlot doctor` checks; `data-nodes` when left out. `none` states that clients see no
+   * difference when a node with another value leads.
+   */
+  readonly sameOn?: NodeSet;
+  /** The new nodes that copy the value from their cluster unless they set it; those of `sameOn` when left out. */
+  readonly copiedBy?: NodeSet;
   /** In the notation of the configuration file; empty when left out. */
   readonly default?: string;
   /** Plain English, with the trade-off. Shown by `--help` and in docs/reference/options.md. */
@@ -126,6 +136,22 @@ export function inGroup<const Rows extends readonly DeclaredRow[]>(
   rows: Rows,
 ): readonly (Rows[number] & Completed)[] {
   return rows.map((row: Rows[number]) => ({ ...row, group, default: row.default ?? "" }));
+}
+
+/** Whether a node should have the same value as the others. */
+export function isComparedOn(row: OptionRow, isWitness: boolean): boolean {
+  return concerns(row, row.sameOn, isWitness);
+}
+
+/** Whether a new node copies the value from its cluster. */
+export function isCopiedBy(row: OptionRow, isWitness: boolean): boolean {
+  return concerns(row, row.copiedBy ?? row.sameOn, isWitness);
+}
+
+/** An option with two names counts once. */
+function concerns(row: OptionRow, nodes: NodeSet | undefined, isWitness: boolean): boolean {
+  if (row.type === "enum" && row.sameAs !== undefined) return false;
+  return isWitness ? nodes === "members" : nodes !== "none";
 }
 
 interface ValueByType {

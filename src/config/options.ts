@@ -46,6 +46,7 @@ function fileRowOf(secret: NamedRow, name: FileRow["name"]): FileRow {
     type: "path",
     group: secret.group,
     when: "start",
+    sameOn: "none",
     default: "",
     ...(secret.raft === undefined ? {} : { raft: secret.raft }),
     aliases: (secret.aliases ?? []).map((alias) => `${alias}-file`),

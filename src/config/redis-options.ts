@@ -9,6 +9,7 @@ export const redisOptions = [
       ...ranges.portNumber,
       default: "6379",
       when: "start",
+      sameOn: "none",
       help: "TCP port for clients and other nodes. 0: no plaintext port if tls-port is set; otherwise the system picks a free port.",
     },
     {
@@ -16,12 +17,14 @@ export const redisOptions = [
       type: "words",
       default: "* -::*",
       when: "start",
+      sameOn: "none",
       help: "Addresses to listen on, separated by spaces. An address prefixed with - is skipped if unavailable. Bind only to the addresses that clients and nodes need.",
     },
     {
       name: "unixsocket",
       type: "path",
       when: "start",
+      sameOn: "none",
       help: "Unix socket for local clients, in addition to the port; protected-mode allows these clients. Empty: none.",
     },
     {
@@ -30,6 +33,7 @@ export const redisOptions = [
       check: checkPermissions,
       default: "0",
       when: "start",
+      sameOn: "none",
       help: "Permissions of the Unix socket, in octal: 770 allows the node's user and group. 0 uses the umask, which usually allows only the user.",
     },
     {
@@ -52,18 +56,22 @@ export const redisOptions = [
       name: "requirepass",
       type: "string",
       secret: true,
+      sameOn: "members",
       help: "Password of the user `default`, which clients must give with AUTH before anything else. Empty: no password. At startup it applies to this node, unless the cluster has given the user another password. CONFIG SET replaces the passwords of that user on all nodes and shards.",
     },
     {
       name: "acllog-max-len",
       ...ranges.count,
       default: "128",
+      sameOn: "none",
       help: "Maximum number of entries (denied commands and failed logins) in ACL LOG.",
     },
     {
       name: "protected-mode",
       type: "boolean",
       default: "yes",
+      sameOn: "members",
+      copiedBy: "none",
       help: "When no password is set, refuses clients and nodes from other machines. Turn it off only on a trusted network.",
     },
   ]),
@@ -74,6 +82,7 @@ export const redisOptions = [
       isShownWhole: true,
       default: ".",
       when: "start",
+      sameOn: "none",
       help: "Data directory: the log, term and vote, and snapshots. Each node needs its own, on a disk that honours fsync.",
     },
     {
@@ -83,18 +92,21 @@ export const redisOptions = [
       otherWords: { nothing: "warning" },
       default: "notice",
       raft: "shared",
+      sameOn: "none",
       help: "Minimum level of logged messages. notice logs elections, membership changes and slow syncs; verbose adds connections; debug adds each message between nodes (without heartbeats or client data) and slows the node.",
     },
     {
       name: "logfile",
       type: "path",
       when: "start",
+      sameOn: "none",
       help: "File to append log messages to. logrotate may move it, with or without a signal, or truncate it. Empty: standard output.",
     },
     {
       name: "pidfile",
       type: "path",
       when: "start",
+      sameOn: "none",
       help: "File that holds the process id while the node runs. Empty: none, or /var/run/vlot.pid with daemonize.",
     },
     {
@@ -102,6 +114,7 @@ export const redisOptions = [
       type: "boolean",
       default: "no",
       when: "start",
+      sameOn: "none",
       help: "Runs in the background. The command exits with status 0 once the node listens, or with the node's error and status if it cannot start. Without logfile, log messages are discarded. Under a supervisor, the node stays in the foreground.",
     },
     {
@@ -110,6 +123,7 @@ export const redisOptions = [
       values: ["no", "upstart", "systemd", "auto"],
       default: "no",
       when: "start",
+      sameOn: "none",
       help: "Supervisor to notify when the node is ready: systemd, for a unit with Type=notify; upstart, for `expect stop`; auto detects the supervisor.",
     },
   ]),
@@ -137,12 +151,14 @@ export const redisOptions = [
       name: "latency-tracking",
       type: "boolean",
       default: "yes",
+      sameOn: "none",
       help: "Tracks per-command latency for INFO latencystats. Uses 25 kB for each distinct command.",
     },
     {
       name: "latency-tracking-info-percentiles",
       type: "percentiles",
       default: "50 99 99.9",
+      sameOn: "none",
       help: "Latency percentiles that INFO latencystats shows, separated by spaces.",
     },
     {
@@ -150,6 +166,7 @@ export const redisOptions = [
       aliases: ["commandlog-execution-slower-than"],
       ...ranges.longThreshold,
       default: "10000",
+      sameOn: "none",
       help: "Execution time in microseconds above which a command is recorded in SLOWLOG; time spent waiting for other nodes is excluded. 0 records every command, -1 none.",
     },
     {
@@ -157,30 +174,35 @@ export const redisOptions = [
       aliases: ["commandlog-slow-execution-max-len"],
       ...ranges.longCount,
       default: "128",
+      sameOn: "none",
       help: "Maximum number of SLOWLOG entries; the oldest is dropped first.",
     },
     {
       name: "commandlog-request-larger-than",
       ...ranges.longThreshold,
       default: "1048576",
+      sameOn: "none",
       help: "Requests of at least this many bytes are recorded in COMMANDLOG LARGE-REQUEST. 0 records every command, -1 none.",
     },
     {
       name: "commandlog-large-request-max-len",
       ...ranges.longCount,
       default: "128",
+      sameOn: "none",
       help: "Maximum number of entries in COMMANDLOG LARGE-REQUEST.",
     },
     {
       name: "commandlog-reply-larger-than",
       ...ranges.longThreshold,
       default: "1048576",
+      sameOn: "none",
       help: "Commands with a reply of at least this many bytes are recorded in COMMANDLOG LARGE-REPLY. 0 records every command, -1 none.",
     },
     {
       name: "commandlog-large-reply-max-len",
       ...ranges.longCount,
       default: "128",
+      sameOn: "none",
       help: "Maximum number of entries in COMMANDLOG LARGE-REPLY.",
     },
     {
@@ -191,6 +213,7 @@ export const redisOptions = [
           ? null
           : "argument(s) must be one of the following: yes, no, cpu, net, mem",
       default: "no",
+      sameOn: "none",
       help: "Statistics that CLUSTER SLOT-STATS shows besides the key count: cpu for command time, net for request and reply bytes, yes for both. Enabling them computes the slot of every command. Redis' mem is accepted and has no effect.",
     },
     {
@@ -199,6 +222,7 @@ export const redisOptions = [
       unit: "ms",
       hasRedisErrors: true,
       default: "0",
+      sameOn: "none",
       help: "Events that take at least this long are recorded for LATENCY: slow commands, slow log syncs and other stalls. 0 disables the monitor.",
     },
     {

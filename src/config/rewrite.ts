@@ -59,6 +59,7 @@ export function rewriteText(text: string, config: Config): string {
       (row.name !== "init" || !isInitImplied(config)) &&
       !isHeldByRestart(config, row.name) &&
       !isOfAutoStandalone(config, row.name) &&
+      config.origin(row.name).kind !== "copied" &&
       config.text(row.name) !== canonicalDefault(row) &&
       (row.type !== "enum" || row.sameAs === undefined),
   );

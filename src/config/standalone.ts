@@ -16,15 +16,23 @@ export function applyStandalone(config: Config): string | null {
       followImplied(config);
     return null;
   }
-  for (const [name, text] of implied) {
-    const { kind, detail } = config.origin(name);
-    if (kind === "default") config.load(name, text, config.origin("standalone"));
-    else if (config.text(name) !== text)
-      return `standalone yes implies ${name} ${text}, but ${detail} sets it to ${config.text(name)}: remove one of them`;
-  }
+  const conflict = standaloneConflict(config);
+  if (conflict !== null) return conflict;
+  for (const [name, text] of implied)
+    if (config.origin(name).kind === "default") config.load(name, text, config.origin("standalone"));
   config.judge(["follower-mode", "follower-proxy"], (proposed) =>
     proposed("follower-mode") === "standalone" ? null : "standalone yes implies follower-mode standalone",
   );
+  return null;
+}
+
+/** The message for an option that was given another value than `standalone yes` implies, or null. */
+export function standaloneConflict(config: Config): string | null {
+  for (const [name, text] of config.get("standalone") ? implied : []) {
+    const { kind, detail } = config.origin(name);
+    if (kind !== "default" && config.text(name) !== text)
+      return `standalone yes implies ${name} ${text}, but ${detail} sets it to ${config.text(name)}: remove one of them`;
+  }
   return null;
 }
 

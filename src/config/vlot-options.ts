@@ -14,6 +14,8 @@ export const vlotOptions = [
       ...ranges.portNumber,
       default: "0",
       when: "start",
+      sameOn: "none",
+      copiedBy: "members",
       help: "HTTP port on the bind addresses: the web console, /metrics for Prometheus, and /livez, /readyz and /leader for load balancers and orchestrators. protected-mode also applies to this port. With port 0 and a tls-port, it uses HTTPS. 0: none.",
     },
     {
@@ -21,6 +23,8 @@ export const vlotOptions = [
       ...ranges.portNumber,
       default: "0",
       when: "start",
+      sameOn: "none",
+      copiedBy: "data-nodes",
       help: "Port of the HTTP API on the bind addresses, for @upstash/redis and other clients of Upstash's REST protocol. With a tls-port, it uses HTTPS. Without a password, it serves only this machine. A write of @vercel/kv can be executed twice unless its client has enableTelemetry: true or retry: false. 0: none.",
     },
   ]),
@@ -35,6 +39,8 @@ export const vlotOptions = [
         clusterTokensIn(text)
           .map(({ id }) => id)
           .join(),
+      sameOn: "members",
+      copiedBy: "none",
       help: "The output of `vlot token`, the same on all nodes. With it, all links are encrypted and authenticated, and need no certificates and no cluster-password. While you replace it, give the new and the old one with a comma between them. CONFIG GET shows only their ids.",
     },
     {
@@ -44,12 +50,14 @@ export const vlotOptions = [
       secret: true,
       check: gatewayTokenProblem,
       shown: (text) => gatewayTokenIn(text)?.id ?? "",
+      sameOn: "none",
       help: "The output of `vlot token --gateway`. With it, a gateway encrypts its links to a cluster that has a cluster-token, and logs in without gateway-user and gateway-password. CONFIG GET shows only the id of the cluster's token.",
     },
     {
       name: "gateway-user",
       type: "string",
       default: "default",
+      sameOn: "none",
       help: "User that a gateway authenticates as to the nodes. It needs only the permission +raft.gateway. Applies to new connections.",
     },
     {
@@ -57,6 +65,7 @@ export const vlotOptions = [
       type: "string",
       hidden: true,
       secret: true,
+      sameOn: "none",
       help: "Password of gateway-user. Empty: the gateway connects as `default` without a password.",
     },
   ]),
@@ -67,6 +76,7 @@ export const vlotOptions = [
       values: ["node", "witness", "gateway"],
       default: "node",
       when: "start",
+      sameOn: "none",
       help: "node stores data as a member of a cluster. witness is a voter that stores only the end of the log, so that a small machine can be the third beside two data nodes; it redirects clients. gateway stores no data: it runs beside an application and forwards its commands to the cluster that join names, so that its connections survive the failure of any node.",
     },
     {
@@ -76,6 +86,7 @@ export const vlotOptions = [
       max: 2 ** 40,
       default: "1gb",
       when: "start",
+      sameOn: "none",
       help: "How much of the log a witness keeps for a data node that is away. Beyond that, the writes are only on the other data nodes until it is back. The witness's files take at most twice this size.",
     },
     {
@@ -83,6 +94,7 @@ export const vlotOptions = [
       type: "boolean",
       default: "no",
       when: "start",
+      sameOn: "none",
       help: "Bootstraps a new cluster with this node, unless its directory already belongs to a cluster. Set it on one node only. If a cluster expects one of its members at this address, the node takes that place instead.",
     },
     {
@@ -90,12 +102,14 @@ export const vlotOptions = [
       type: "boolean",
       default: "no",
       when: "start",
+      sameOn: "none",
       help: "Implies init for a node that is configured to run alone. It has no effect with any of join, bootstrap-expect, voter-count above 1, cluster-token, cluster-password, protected-mode no, tls-cluster, role witness and voting no, or if init is given.",
     },
     {
       name: "join",
       type: "addresses",
       when: "start",
+      sameOn: "none",
       help: "Nodes to join, or for a gateway to connect to, as comma-separated host:port. A name stands for all its addresses, and an address may be that of a load balancer. The port defaults to 6379, or with processes to this node's port. A node that already belongs to a cluster uses the list only to find the other nodes if all their addresses have changed, so keep the same value across restarts.",
     },
     {
@@ -105,6 +119,7 @@ export const vlotOptions = [
       max: 63,
       default: "0",
       when: "start",
+      sameOn: "none",
       help: "With join: when this many empty nodes can reach each other, one bootstraps the cluster and the rest join it. Must be a majority of the addresses in join. Start all nodes with the same options, in any order. 0: only join an existing cluster.",
     },
     {
@@ -112,6 +127,7 @@ export const vlotOptions = [
       type: "boolean",
       default: "yes",
       when: "start",
+      sameOn: "none",
       help: "no: the node joins as a non-voting replica, which serves reads, never leads, and does not count for commits or availability. It applies only when the node joins; change a member with RAFT.NODE PROMOTE and DEMOTE.",
     },
     {
@@ -136,6 +152,7 @@ export const vlotOptions = [
       min: 0,
       max: 1000,
       default: "0",
+      sameOn: "none",
       help: "A healthy voter takes over leadership from a leader with a lower priority. Give the nodes of the preferred site the same value above 0.",
     },
     {
@@ -145,6 +162,8 @@ export const vlotOptions = [
       max: 64,
       default: "1",
       when: "start",
+      sameOn: "none",
+      copiedBy: "members",
       help: "Number of nodes to run on this machine, one process per core, on consecutive ports starting at port. The nth process of every machine forms the nth shard, and the keys are divided among the shards. Use the same number on all machines. Limits such as maxmemory apply per process.",
     },
     {
@@ -153,6 +172,7 @@ export const vlotOptions = [
       min: 0,
       max: 1000,
       default: "0",
+      sameOn: "none",
       help: "Keeps the cluster's feature level from rising above this value, so that an upgrade can be rolled back. One member with this option holds its whole shard. It never lowers the level. 0: the level rises as soon as all members are upgraded.",
     },
     {
@@ -160,6 +180,7 @@ export const vlotOptions = [
       type: "boolean",
       default: "no",
       when: "init",
+      sameOn: "none",
       help: "An empty dir that is inside a data directory, or that contains one, is usually a typo, so vlot refuses to bootstrap, join, restore or import there. yes allows it.",
     },
     {
@@ -167,18 +188,21 @@ export const vlotOptions = [
       type: "boolean",
       default: "yes",
       when: "start",
+      sameOn: "none",
       help: "A node that finds its files corrupt rejoins as a new node at the same address and copies all data from the leader; the corrupt files are kept. no: the node reports the corruption and exits with status 4.",
     },
     {
       name: "cluster-name",
       type: "string",
       when: "start",
+      sameOn: "members",
       help: "Only nodes with the same cluster-name can bootstrap or join a cluster together, and every link between members checks it. This keeps two clusters on one network apart, also if one was made from copies of the disks of the other. A gateway with a cluster-name serves only a cluster of that name.",
     },
     {
       name: "cluster-announce-ip",
       type: "string",
       when: "init",
+      sameOn: "none",
       help: "Host at which this node is reached, when it is behind NAT or in a container. addr overrides it. As with addr, a restart with a new value changes the member's address.",
     },
     {
@@ -186,6 +210,7 @@ export const vlotOptions = [
       type: "string",
       check: checkHostname,
       when: "init",
+      sameOn: "none",
       help: "Like cluster-announce-ip, but a host name. Overrides cluster-announce-ip.",
     },
     {
@@ -193,6 +218,7 @@ export const vlotOptions = [
       ...ranges.portNumber,
       default: "0",
       when: "init",
+      sameOn: "none",
       help: "Port at which this node is reached, if different from port. 0: port.",
     },
   ]),
@@ -201,6 +227,7 @@ export const vlotOptions = [
       name: "cluster-announce-client-ipv4",
       type: "string",
       check: (text: string) => (text === "" || isIpv4(text) ? null : "Invalid IPv4 address"),
+      sameOn: "none",
       help: "Address of this node in redirections and node lists for clients that are connected by IPv4, when they cannot use the one that other nodes use.",
     },
     {
@@ -208,18 +235,21 @@ export const vlotOptions = [
       type: "string",
       check: (text: string) =>
         text === "" || (isIpv6(text) && !text.includes("%")) ? null : "Invalid IPv6 address",
+      sameOn: "none",
       help: "Like cluster-announce-client-ipv4, for clients that are connected by IPv6.",
     },
     {
       name: "cluster-announce-client-port",
       ...ranges.portNumber,
       default: "0",
+      sameOn: "none",
       help: "Port of this node in redirections and node lists for clients without TLS. 0: the one that other nodes use.",
     },
     {
       name: "cluster-announce-client-tls-port",
       ...ranges.portNumber,
       default: "0",
+      sameOn: "none",
       help: "Like cluster-announce-client-port, for clients that use TLS. 0: cluster-announce-tls-port, or else tls-port.",
     },
     {
@@ -248,12 +278,14 @@ export const vlotOptions = [
       name: "leave-on-shutdown",
       type: "boolean",
       default: "no",
+      sameOn: "none",
       help: "On shutdown, the node first leaves its cluster, unless fewer than bootstrap-expect voters would remain. Its files are archived like those of any removed node, and at its next start it joins as a new node. For nodes that an orchestrator adds and removes.",
     },
     {
       name: "shutdown-drain-timeout",
       ...ranges.milliseconds,
       default: "5000",
+      sameOn: "none",
       help: "How long a stopping node keeps redirecting or forwarding commands after it has transferred leadership, so that clients switch without errors. The node exits sooner if all clients have disconnected. Before that, it serves the HTTP API for at most as long, until requests stop arriving.",
     },
   ]),
@@ -280,6 +312,7 @@ export const vlotOptions = [
       type: "boolean",
       default: "no",
       when: "start",
+      sameOn: "none",
       help: "Implies standalone yes for a node with follower-mode standalone and cluster-enabled no, unless standalone is given. The container image sets it, so that you can override any of those options.",
     },
     {
@@ -302,6 +335,7 @@ export const vlotOptions = [
       max: 1024 * 1024 * 1024,
       default: "64mb",
       when: "start",
+      sameOn: "none",
       help: "Size of each log segment file. Segments are preallocated with zeros and deleted whole, so larger segments mean fewer files but hold disk space longer. Capped at half of log-max-file-size.",
     },
   ]),
@@ -415,6 +449,8 @@ export const vlotOptions = [
       name: "tier-memory",
       ...ranges.safeSize,
       default: "0",
+      sameOn: "none",
+      copiedBy: "data-nodes",
       help: "Memory for values on this node. Beyond it, the values that are used least move to files in the data directory, and are read from there when a command needs them. Key names stay in memory. 0 keeps all values in memory.",
     },
     {
@@ -430,6 +466,7 @@ export const vlotOptions = [
       min: 0,
       max: 31_536_000,
       default: "86400",
+      sameOn: "none",
       help: "With tier-memory: how often the values on disk are read in the background to verify their checksums. 0 means never.",
     },
     {
@@ -444,6 +481,7 @@ export const vlotOptions = [
       min: -1,
       max: intMax,
       default: "100000",
+      sameOn: "none",
       help: "Commit wait in microseconds above which a write is recorded in SLOWLOG, with the cause: disk, network or CPU. Of writes that wait together only the first is recorded, and at most one per second. -1 records none.",
     },
   ]),

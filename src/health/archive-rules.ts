@@ -95,7 +95,7 @@ export function differentArchives(nodes: readonly NodeView[]): readonly Finding[
     findings.push({
       // Manual: `archive-url is set on some nodes` Give it to all nodes.
       severity: "risk",
-      text: `archive-url is set on some nodes, but not on ${addressesOf(lacking)}. A shard is not archived while such a node is its leader.`,
+      text: `archive-url is set on some nodes, but not on ${addressesOf(lacking)}. A shard is not archived while such a node is its leader. It is set on ${addressesOf(archiving)}.`,
       advice: `${advice} A node whose version lacks the option must be upgraded first.`,
       command: "",
     });
@@ -111,5 +111,21 @@ export function differentArchives(nodes: readonly NodeView[]): readonly Finding[
       command: "",
     });
   }
-  return findings;
+  return [...findings, ...differentKeys(archiving)];
+}
+
+function differentKeys(nodes: readonly NodeView[]): readonly Finding[] {
+  const byKey = Map.groupBy(nodes, ({ archive }) => archive?.keyId ?? "");
+  byKey.delete("");
+  if (byKey.size < 2) return [];
+  const places = [...byKey].map(([id, group]) => `${/^0+$/.test(id) ? "none" : id} on ${addressesOf(group)}`);
+  return [
+    {
+      // Manual: `The nodes have different keys in archive-key-file` Give all nodes the same first key.
+      severity: "risk",
+      text: `The nodes have different keys in archive-key-file: ${places.join("; ")}. Each leader encrypts with its own, so a restore needs them all.`,
+      advice: "Give every node the same file, with the other keys on further lines, and run vlot restart.",
+      command: "",
+    },
+  ];
 }

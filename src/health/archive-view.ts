@@ -16,6 +16,8 @@ export interface ArchiveView {
   /** Recorded since the node started. */
   readonly gaps: number;
   readonly lastError: string;
+  /** Of the key that encrypts; "" if the node does not tell. */
+  readonly keyId: string;
 }
 
 /** The archive of all shards. */
@@ -46,6 +48,7 @@ export function archiveIn(field: (name: string) => string): ArchiveView | null {
     oldestRestorableTime: number("archive_oldest_restorable_time") || null,
     gaps: number("archive_gaps"),
     lastError: bytesOf(field("archive_last_error")).toString("utf8"),
+    keyId: field("archive_key_id"),
   };
 }
 

@@ -2,8 +2,10 @@
 // cluster uses this.
 
 import type { Clock } from "../base/clock.ts";
+import { rulesAt } from "../base/level-rules.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { refusalForNode } from "../resp/link-errors.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import { emptyNodeText } from "./empty-nodes.ts";
 import type { Finding } from "./finding.ts";
@@ -65,9 +67,17 @@ export class ClusterPoller {
   readonly #options: ClusterPollerOptions;
   /** The last answers, by address. */
   readonly #answers = new Map<string, NodeAnswer>();
+  /** For RAFT.OPTIONS HASHES: the random `run_id` of the first node that has answered. */
+  #hashKey = "";
+  #mayReadHashes = true;
 
   constructor(options: ClusterPollerOptions) {
     this.#options = options;
+  }
+
+  /** Those of the last poll. They may hold passwords, so they are no part of a view. */
+  get answers(): readonly NodeAnswer[] {
+    return [...this.#answers.values()];
   }
 
   /**
@@ -144,10 +154,23 @@ export class ClusterPoller {
     const problem = problemOf(reply, info);
     const config = readsSettings && problem === null ? await ask(address, ["CONFIG", "GET", "*"]) : null;
     // The user may lack the permission.
-    const settings = config?.kind === "array" ? optionsIn(config) : null;
+    const settings =
+      config?.kind === "array"
+        ? new Map([...optionsIn(config), ...(await this.#hashesOf(address, info))])
+        : null;
     const isRefusal = reply.kind === "error";
     const peers = membersIn(info.section("raft_general"), isEncrypted);
     return { address, problem, isRefusal, info, peers, settings, askedAtMs, askedWallMs, answeredAtMs };
+  }
+
+  /** Keyed hashes of the secrets of a node's links. A node that requires a token has no other, and INFO has the token's id. */
+  async #hashesOf(address: Address, info: InfoSections): Promise<ReadonlyMap<string, string>> {
+    const isKnown = rulesAt(Number(info.get("raft_feature_level"))).comparesPasswords;
+    if (!isKnown || !this.#mayReadHashes || info.get("cluster_token_required") === "yes") return new Map();
+    this.#hashKey ||= info.get("run_id");
+    const reply = await this.#options.ask(address, ["RAFT.OPTIONS", "HASHES", this.#hashKey]);
+    if (reply.kind === "error") this.#mayReadHashes = false;
+    return optionsIn(reply);
   }
 }
 
@@ -183,7 +206,9 @@ function problemOf(reply: Awaited<ReturnType<Ask>>, info: InfoSections): string 
   if (reply.kind === "unreachable") return reply.reason;
   // Before a login a node takes no command with as many arguments as the question.
   if (reply.kind === "error")
-    return reply.text.includes("unauthenticated") ? "NOAUTH Authentication required." : reply.text;
+    return reply.text.includes("unauthenticated")
+      ? "NOAUTH Authentication required."
+      : refusalForNode(reply.text);
   return info.get("raft_state") === "" ? notNodeProblem((name) => info.get(name)) : null;
 }
 

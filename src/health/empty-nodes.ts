@@ -39,7 +39,7 @@ export function withoutCluster(node: NewNode | undefined): Finding {
       severity: "down",
       text: `${text} It waits to join one: ${node.joinStatus}`,
       advice: node.joinStatus.includes("cluster-token")
-        ? "Do not bootstrap it. All nodes need the same cluster-token: correct it where it differs (install.sh writes it to /etc/vlot/cluster-token), and restart those nodes."
+        ? "Do not bootstrap it. All nodes need the same cluster-token: where it is missing or differs, run install.sh again with VLOT_CLUSTER_TOKEN (sudo drops that variable without -E), or correct the option and restart the node."
         : "Do not bootstrap it. Check that the nodes in its --join run and can be reached, and run vlot doctor on one of them. If it has lost its data, start it on its old directory if that still exists.",
       command: "",
     };

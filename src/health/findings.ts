@@ -28,7 +28,12 @@ import {
 import { haltedNodes } from "./halted-nodes.ts";
 import { nodeRules, turnsClientsAway } from "./node-rules.ts";
 import type { LongWaitView, NodeAnswer, NodeView } from "./node-view.ts";
-import { autoInitWithheld, clusterErrorsShown, differentOptions } from "./option-rules.ts";
+import {
+  autoInitWithheld,
+  clusterErrorsShown,
+  differentClusterPasswords,
+  differentOptions,
+} from "./option-rules.ts";
 import { addressesOf, cliFor, durationText } from "./phrases.ts";
 import { spareProblems } from "./spare-rules.ts";
 import { agreementFindings } from "./agreement-rules.ts";
@@ -51,6 +56,7 @@ export function findingsIn(nodes: readonly NodeView[], answers: readonly NodeAns
     ...keptFolders(answers),
     ...selfRedirects(answers),
     ...differentOptions(answers),
+    ...differentClusterPasswords(answers),
     ...clusterErrorsShown(answers),
     ...autoInitWithheld(answers),
   ]);
@@ -180,7 +186,7 @@ function nodesRefusing(nodes: readonly NodeView[]): readonly Finding[] {
           // Manual: `is running, but does not report its state` The node refuses the login that other nodes accept.
           severity: "hint",
           text: `${address} is running, but does not report its state: ${problem}`,
-          advice: "Use the same users and passwords on all nodes, so that one login can query them all.",
+          advice: "Use the same requirepass and users on all nodes, so that one login can query them all.",
           command: "",
         },
       ];

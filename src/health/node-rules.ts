@@ -331,8 +331,10 @@ function openToAll({ node, option }: Subject): Finding | null {
     // Manual: `accepts commands from anyone who can reach it` The node has no [password](security.md#passwords), and `protected-mode no`.
     severity: "hint",
     text: `${node.address} accepts commands from anyone who can reach it: it has no password, and protected-mode is off.`,
-    advice: "Set the same cluster-password on every node, and then requirepass on one of them.",
-    command: `${cliFor(node)} CONFIG SET cluster-password "$CLUSTER_PASSWORD"`,
+    advice: node.requiresToken
+      ? "Set a password for clients, which applies to all nodes."
+      : "Set the same cluster-password on every node, and then requirepass on one of them.",
+    command: `${cliFor(node)} CONFIG SET ${node.requiresToken ? 'requirepass "$PASSWORD"' : 'cluster-password "$CLUSTER_PASSWORD"'}`,
   };
 }
 

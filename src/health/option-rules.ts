@@ -1,5 +1,8 @@
 // Findings about options that differ between the nodes of a cluster, or between its shards, each of which has them in its own log.
 
+import { shellWord } from "../base/quoting.ts";
+import { isComparedOn } from "../config/option.ts";
+import { type NamedRow, options } from "../config/options.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Finding } from "./finding.ts";
 import { type NodeAnswer, type NodeView, sharedOptionNames } from "./node-view.ts";
@@ -34,6 +37,8 @@ function shown(value: string): string {
   return value === "" ? '""' : value;
 }
 
+const setPasswordAdvice = "Set the clients' password with CONFIG SET, which applies to all nodes and shards.";
+
 /** About the nodes of all shards. The option requirepass applies only to the node that is started with it. */
 export function differentPasswordNeeds(nodes: readonly NodeView[]): readonly Finding[] {
   const guarded = nodes.filter(({ needsPassword }) => needsPassword === true);
@@ -43,12 +48,43 @@ export function differentPasswordNeeds(nodes: readonly NodeView[]): readonly Fin
     {
       // Manual: `Clients need a password on` Only some members require a [password](security.md#passwords).
       severity: "risk",
-      text: `Clients need a password on ${addressesOf(guarded)}, but none on ${addressesOf(open)}.`,
-      advice:
-        "Give all nodes the same cluster-password, then set the clients' password with CONFIG SET, which applies to all nodes and shards.",
+      text: `Clients need a password on ${addressesOf(guarded)}, but none on ${addressesOf(open)}, where requirepass is missing.`,
+      advice: open[0]!.requiresToken
+        ? setPasswordAdvice
+        : `Give all nodes the same cluster-password first. ${setPasswordAdvice}`,
       command: `${cliFor(open[0]!)} CONFIG SET requirepass "$PASSWORD"`,
     },
   ];
+}
+
+/** About the nodes of all shards. */
+export function differentPasswords(answers: readonly NodeAnswer[]): readonly Finding[] {
+  return secretDifference(answers, "requirepass").map(({ address, text }) => ({
+    // Manual: `A client that connects to a node needs that node's` The nodes were started with different [passwords](security.md#passwords).
+    severity: "risk",
+    text: `${text} A client that connects to a node needs that node's.`,
+    advice: `${setPasswordAdvice} Or correct requirepass on the node, and run vlot restart.`,
+    command: `${cliFor({ address })} CONFIG SET requirepass "$PASSWORD"`,
+  }));
+}
+
+/** About the nodes of one shard. */
+export function differentClusterPasswords(answers: readonly NodeAnswer[]): readonly Finding[] {
+  return secretDifference(answers, "cluster-password").map(({ text }) => ({
+    // Manual: `These nodes may refuse each other` The nodes differ in [`cluster-password`](security.md#how-nodes-trust-each-other).
+    severity: "hint",
+    text: `${text} These nodes may refuse each other, and the logins of a gateway's clients.`,
+    advice: "Give all nodes the same cluster-password.",
+    command: "",
+  }));
+}
+
+/** A sentence that quotes no secret, and a node with the usual value; none if all nodes that have the secret agree. */
+function secretDifference(answers: readonly NodeAnswer[], name: string): { address: string; text: string }[] {
+  const [[, most = []] = [], ...others] = groupsByValue(answers, name).filter(([value]) => value !== "");
+  const odd = others.flatMap(([, group]) => group);
+  const text = `${name} differs: ${placesOf(odd)} ${odd.length === 1 ? "has" : "have"} another password than ${placesOf(most)}.`;
+  return odd.length === 0 ? [] : [{ address: formatAddress(most[0]!.address), text }];
 }
 
 /** Nodes that applications take for a standalone Redis, but that have no `standalone yes`. Builds before 0.17 do not know the option. */
@@ -91,58 +127,46 @@ export function autoInitWithheld(answers: readonly NodeAnswer[]): readonly Findi
     }));
 }
 
-/** Options that must be equal on all nodes, so that the cluster behaves the same under any leader. */
-const sameEverywhere = [
-  "election-timeout",
-  "request-timeout",
-  "quorum-reads",
-  "log-fsync",
-  "maxmemory",
-  "maxmemory-policy",
-  "follower-mode",
-  "cluster-enabled",
-  "standalone",
-  "tls-cluster",
-  "max-uncommitted-size",
-] as const;
-
-/** Those of them that also matter on a witness, which has no data and serves no clients. */
-const sameOnWitnesses: readonly string[] = [
-  "election-timeout",
-  "request-timeout",
-  "log-fsync",
-  "tls-cluster",
-];
-
-/** About the nodes of one shard. */
+/** About the nodes of one shard. Secrets and the archive's URL have rules of their own. */
 export function differentOptions(answers: readonly NodeAnswer[]): readonly Finding[] {
-  const ofDataNodes = answers.filter(({ info }) => info.get("raft_is_witness") !== "yes");
-  return sameEverywhere.flatMap((name) => {
-    const compared = sameOnWitnesses.includes(name) ? answers : ofDataNodes;
-    const withValue = compared.filter(({ settings }) => settings?.has(name));
-    const values = Map.groupBy(withValue, ({ settings }) => settings!.get(name)!);
-    if (values.size < 2) return [];
-    const [[common = ""] = []] = [...values].sort(([, a], [, b]) => b.length - a.length);
-    const odd = [...values].filter(([value]) => value !== common);
-    const places = odd.map(
-      ([value, group]) =>
-        `${shown(value)} on ${group.map(({ address }) => formatAddress(address)).join(", ")}`,
+  return options
+    .filter(({ name, secret }) => secret !== true && name !== "archive-url")
+    .flatMap((row) =>
+      differenceIn(
+        row,
+        answers.filter(({ info }) => isComparedOn(row, info.get("raft_is_witness") === "yes")),
+      ),
     );
-    const difference = `${name} is ${shown(common)} on most nodes, but ${places.join(" and ")}`;
-    if (name === "cluster-enabled" || name === "standalone") {
-      const text = `${difference}: ${name === "standalone" ? "clients get different errors" : "a client that detects clusters behaves differently"} on each node.`;
-      const advice = "Restart the nodes one at a time with the same value.";
-      // Manual: `a client that detects clusters behaves differently` The nodes differ in `cluster-enabled` or `standalone`.
-      return [{ severity: "hint", text, advice, command: "" }];
-    }
-    return [
-      {
-        // Manual: `the cluster's behaviour depends on which node is the leader` The nodes of a shard differ in an option such as `maxmemory` or `election-timeout`.
-        severity: "hint",
-        text: `${difference}: the cluster's behaviour depends on which node is the leader.`,
-        advice: "Set the same value on all nodes, and in their configuration files.",
-        command: `${cliFor({ address: formatAddress(odd[0]![1][0]!.address) })} CONFIG SET ${name} ${common}`,
-      },
-    ];
-  });
+}
+
+function differenceIn({ name, when }: NamedRow, answers: readonly NodeAnswer[]): readonly Finding[] {
+  const [first, ...odd] = groupsByValue(answers, name);
+  if (first === undefined || odd.length === 0) return [];
+  const [common, most] = first;
+  const usual = most.length > odd[0]![1].length ? "most nodes" : placesOf(most);
+  const places = odd.map(([value, group]) => `${shown(value)} on ${placesOf(group)}`);
+  const cli = cliFor({ address: formatAddress(odd[0]![1][0]!.address) });
+  return [
+    {
+      // Manual: `the cluster's behaviour depends on which node` The nodes of a shard differ in an option that [should be equal](options.md#options-that-should-be-equal).
+      severity: "hint",
+      text: `${name} is ${shown(common)} on ${usual}, but ${places.join(" and ")}: the cluster's behaviour depends on which node leads or is asked.`,
+      advice:
+        when === undefined
+          ? "Set the same value on all nodes, and in their configuration files."
+          : "Set the same value in all configuration files, and restart the changed nodes one at a time.",
+      command: when === undefined ? `${cli} CONFIG SET ${name} ${shellWord(common)}` : "",
+    },
+  ];
+}
+
+/** The nodes that have told the option, by its value; the largest group first. */
+function groupsByValue(answers: readonly NodeAnswer[], name: string): [string, NodeAnswer[]][] {
+  const known = answers.filter(({ settings }) => settings?.has(name));
+  const groups = Map.groupBy(known, ({ settings }) => settings!.get(name)!);
+  return [...groups].toSorted(([, one], [, other]) => other.length - one.length);
+}
+
+function placesOf(answers: readonly NodeAnswer[]): string {
+  return answers.map(({ address }) => formatAddress(address)).join(", ");
 }

@@ -17,7 +17,7 @@ import { type Finding, worstFirst } from "./finding.ts";
 import { gatewayFindings, gatewayUserFindings } from "./gateway-view.ts";
 import { InfoSections } from "./info-fields.ts";
 import type { NodeView } from "./node-view.ts";
-import { differentPasswordNeeds, differentShardOptions } from "./option-rules.ts";
+import { differentPasswordNeeds, differentPasswords, differentShardOptions } from "./option-rules.ts";
 import { addressesOf } from "./phrases.ts";
 import { unpinnedPrefixes } from "./prefix-rules.ts";
 import { textOf } from "./reply-values.ts";
@@ -91,6 +91,7 @@ export class ShardsPoller {
       ...missingShards(seen.nodes, 1),
       ...differentArchives(seen.nodes),
       ...differentPasswordNeeds(seen.nodes),
+      ...differentPasswords(this.#alone.answers),
       ...tokenFindings(seen.nodes),
       ...gatewayFindings(seen.nodes),
       ...gatewayUserFindings(seen.nodes),
@@ -131,6 +132,7 @@ export class ShardsPoller {
       ...(await Promise.all(absentNodes(nodes).map((node) => this.#explainAbsence(node, shards)))).flat(),
       ...differentArchives(nodes),
       ...differentPasswordNeeds(nodes),
+      ...differentPasswords(shards.flatMap(({ id }) => this.#watches.get(id)!.answers)),
       ...tokenFindings(nodes),
       ...differentShardOptions(nodes),
       ...gatewayFindings(nodes),

@@ -25,7 +25,7 @@ export function tokenFindings(nodes: readonly NodeView[]): readonly Finding[] {
   const lacking = known.filter(({ tokenIds }) => !tokenIds!.includes(id));
   if (lacking.length > 0)
     return step(
-      `The cluster-token with the id ${id} is missing on ${addressesOf(lacking)}.`,
+      `The cluster-token with the id ${id} is missing on ${addressesOf(lacking)}. It is set on ${addressesOf(known.filter((node) => !lacking.includes(node)))}.`,
       hasOld
         ? "Give every node the new token and the old one, in that order."
         : "Give every node the token, and keep its cluster-password for now.",

@@ -32,7 +32,8 @@ const portOptions = [
   "cluster-announce-client-port",
   "cluster-announce-client-tls-port",
 ] as const satisfies readonly OptionName[];
-const listeningOptions = ["port", "tls-port", "metrics-port", "http-port"] as const;
+/** The ports that a node opens. */
+export const listeningOptions = ["port", "tls-port", "metrics-port", "http-port"] as const;
 const portMax = 65_535;
 
 /**
@@ -168,6 +169,11 @@ export function markName(number: number): string {
 /** The `dir` of the host that has given `directory` to a node. */
 export function rootOf(directory: string): string {
   return /^shard-\d+$/.test(basename(directory)) ? dirname(directory) : directory;
+}
+
+/** Whether a host has given `directory` to its first node, whose ports are those of the options. */
+export function isFirstNode(directory: string): boolean {
+  return rootOf(directory) === directory || basename(directory) === "shard-1";
 }
 
 function folderOf(root: string, number: number): string {

@@ -5,6 +5,7 @@ import type { Logger } from "../base/logger.ts";
 import type { Random } from "../base/random.ts";
 import type { CommandTable } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
+import type { Address } from "../config/option.ts";
 import type { Network } from "../peer/connection.ts";
 import type { HeartbeatThread } from "../peer/heartbeats/heartbeat-thread.ts";
 import type { Disk } from "../storage/disk/disk.ts";
@@ -42,7 +43,17 @@ export interface ClusterNodeOptions extends Pick<
   readonly featureLevel: number;
   /** Where clients and nodes reach this one. */
   readonly advertised: Advertised;
+  /** Left out for a node that copies nothing. */
+  readonly copier?: OptionSource | undefined;
   readonly events: NodeEvents;
+}
+
+/** Gives a new node the options of its cluster. */
+export interface OptionSource {
+  /** The node has a token, and has not copied them yet. */
+  readonly isPending: boolean;
+  /** `done` gets why no member has answered, or null. With `mayRestart`, the process may restart instead. */
+  copy(addresses: readonly Address[], mayRestart: boolean, done: (problem: string | null) => void): void;
 }
 
 export interface NodeEvents extends Pick<

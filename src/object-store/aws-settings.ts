@@ -24,8 +24,11 @@ export interface AwsSettings {
 
 type Profile = ReadonlyMap<string, string>;
 
-/** Reloads the files. Throws StoreError, whose message quotes nothing from a file. */
-export async function readAwsSettings(env: Environment): Promise<AwsSettings> {
+/** Reloads the files; gives `fallback` if they and the variables have no credentials. Throws StoreError, whose message quotes nothing from a file. */
+export async function readAwsSettings(
+  env: Environment,
+  fallback: AwsSettings | null = null,
+): Promise<AwsSettings> {
   const variable = (name: string): string | undefined => (env[name] === "" ? undefined : env[name]);
   const home = variable("HOME");
   const pathOf = (name: string, file: string): string | undefined => {
@@ -37,12 +40,14 @@ export async function readAwsSettings(env: Environment): Promise<AwsSettings> {
   const credentialsPath = pathOf("AWS_SHARED_CREDENTIALS_FILE", "credentials");
   const configSections = name === "default" ? [name, "profile default"] : [`profile ${name}`];
   // A service may be denied access to its home directory, and needs no file if the variables have the keys.
-  const shared = await readProfile(credentialsPath, [name], hasKeys);
-  const config = await readProfile(pathOf("AWS_CONFIG_FILE", "config"), configSections, hasKeys);
+  const mayBeDenied = hasKeys || fallback !== null;
+  const shared = await readProfile(credentialsPath, [name], mayBeDenied);
+  const config = await readProfile(pathOf("AWS_CONFIG_FILE", "config"), configSections, mayBeDenied);
   const setting = (key: string): string | undefined =>
     variable(`AWS_${key.toUpperCase()}`) ?? shared.get(key) ?? config.get(key);
   const keys = shared.has("aws_access_key_id") ? shared : config;
   const credentials = credentialsFrom((key) => (hasKeys ? variable(key.toUpperCase()) : keys.get(key)));
+  if (credentials === null && fallback !== null) return fallback;
   if (credentials === null)
     throw new StoreError(
       `no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or write both keys to the profile [${name}] in ${credentialsPath ?? "the file that AWS_SHARED_CREDENTIALS_FILE names"}`,

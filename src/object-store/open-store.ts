@@ -1,6 +1,7 @@
 // The store that a URL names.
 
 import type { Environment } from "../base/environment.ts";
+import type { AwsSettings } from "./aws-settings.ts";
 import { type BulkStore, checkKey } from "./bulk-store.ts";
 import { FileStore } from "./file-store.ts";
 import { StoreError } from "./object-store.ts";
@@ -11,6 +12,8 @@ export interface StoreOptions {
   /** Address of an S3-compatible store; "" for the one that the AWS variables and files name, or else AWS. */
   readonly endpoint: string;
   readonly env: Environment;
+  /** As for `readAwsSettings`. */
+  readonly fallback?: AwsSettings | null;
   /** Replaces the timeouts and pauses of S3 requests. */
   readonly timing?: S3Timing;
 }
@@ -19,7 +22,7 @@ export interface StoreOptions {
  * Opens `s3://bucket/prefix` or `file:///path`, without any I/O. The prefix is taken literally, as by the AWS CLI; the path may have
  * percent escapes. Throws StoreError for any other URL.
  */
-export function openStore(url: string, { endpoint, env, timing }: StoreOptions): BulkStore {
+export function openStore(url: string, { endpoint, env, fallback, timing }: StoreOptions): BulkStore {
   if (url.startsWith("file:///")) return new FileStore(url.replace(/(?<!\/)\/+$/, ""), pathOf(url));
   const [, bucket, path = ""] = /^s3:\/\/([A-Za-z0-9][\w.-]*)(?:\/(.*))?$/s.exec(url) ?? [];
   // The URL is not shown, because it may contain a password.
@@ -29,7 +32,7 @@ export function openStore(url: string, { endpoint, env, timing }: StoreOptions):
     );
   const prefix = path.replace(/\/+$/, "");
   if (prefix !== "") checkKey(prefix);
-  const client = new S3Client({ bucket, endpoint, env, timing: timing ?? defaultS3Timing });
+  const client = new S3Client({ bucket, endpoint, env, fallback, timing: timing ?? defaultS3Timing });
   return new S3Store(client, prefix === "" ? "" : `${prefix}/`);
 }
 

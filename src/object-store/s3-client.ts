@@ -27,6 +27,7 @@ export interface S3ClientOptions {
   readonly bucket: string;
   readonly endpoint: string;
   readonly env: Environment;
+  readonly fallback?: AwsSettings | null | undefined;
   readonly timing: S3Timing;
 }
 
@@ -153,7 +154,7 @@ export class S3Client {
   async #currentSettings(ageMsMax: number): Promise<AwsSettings> {
     const nowMs = systemClock.monotonicMs();
     if (this.#settings !== null && nowMs - this.#settings.readAtMs < ageMsMax) return this.#settings.value;
-    const value = await readAwsSettings(this.#options.env);
+    const value = await readAwsSettings(this.#options.env, this.#options.fallback);
     this.#settings = { value, readAtMs: nowMs };
     return value;
   }

@@ -44,6 +44,8 @@ export interface ServerOptions {
   readonly shutdown: Shutdown;
   /** Left out if the process cannot restart itself. */
   readonly restart?: RestartPort | undefined;
+  /** As in `ServerPort`. */
+  readonly archiveAccess?: ((done: (json: string) => void) => void) | undefined;
   /** Default: the memory of this process. */
   readonly memory?: Memory;
   /** Default: the machine of this process. */

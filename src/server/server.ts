@@ -367,6 +367,11 @@ export class Server implements ServerPort, ClientHost {
     this.#options.shutdown.start({ reason: "User requested shutdown", now, aborted });
   }
 
+  archiveAccess(done: (json: string) => void): void {
+    if (this.#options.archiveAccess === undefined) this.clock.endOfTurn(() => done(""));
+    else this.#options.archiveAccess(done);
+  }
+
   get restart(): RestartPort | null {
     return this.#options.restart ?? null;
   }
@@ -497,7 +502,7 @@ export class Server implements ServerPort, ClientHost {
       isClusterEnabled: config.get("cluster-enabled"),
       isPasswordRequired: this.access.passwordRequired,
       ...{ tokenIds: tokenIdsOf(config), isTokenRequired: requiresToken(config) },
-      isNodePasswordIgnored: this.access.isNodePasswordIgnored,
+      isNodePasswordIgnored: this.access.isGivenPasswordIgnored,
       isStandalone: this.followerMode() === "standalone",
       recentPlainRedirects: this.plainRedirects.recentCount,
       bind: config.get("bind"),

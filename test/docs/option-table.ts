@@ -1,7 +1,7 @@
 // Generates the tables of docs/reference/options.md from the option table.
 
 import { placeholder, rangeOf } from "../../src/config/help.ts";
-import { optionGroups, type OptionRow } from "../../src/config/option.ts";
+import { isComparedOn, isCopiedBy, optionGroups, type OptionRow } from "../../src/config/option.ts";
 import { options } from "../../src/config/options.ts";
 import { inapplicableGroups } from "../../src/config/inapplicable-settings.ts";
 /** The tables of all options for docs/reference/options.md, in Markdown. */
@@ -11,14 +11,14 @@ export function optionTable(): string {
       .filter((row) => row.group === group)
       .map(
         (row) =>
-          `| \`${row.name}\` | ${typeOf(row)} | ${row.default === "" ? "" : `\`${row.default}\``} | ${changeOf(row)} | ${row.help.replaceAll("|", "\\|")} |`,
+          `| \`${row.name}\` | ${typeOf(row)} | ${row.default === "" ? "" : `\`${row.default}\``} | ${changeOf(row)} | ${sharingOf(row)} | ${row.help.replaceAll("|", "\\|")} |`,
       );
     const title = `## ${group.slice(0, 1).toUpperCase()}${group.slice(1)}`;
     return [
       title,
       "",
-      "| option | value | default | can be changed | description |",
-      "| --- | --- | --- | --- | --- |",
+      "| option | value | default | can be changed | among nodes | description |",
+      "| --- | --- | --- | --- | --- | --- |",
       ...rows,
       "",
     ].join("\n");
@@ -70,4 +70,11 @@ function changeOf(row: OptionRow): string {
     case undefined:
       return row.scope === "cluster" ? "any time, on all nodes" : "any time";
   }
+}
+
+function sharingOf(row: OptionRow): string {
+  if (row.type === "enum" && row.sameAs !== undefined) return `as \`${row.sameAs}\``;
+  return [...(isComparedOn(row, false) ? ["equal"] : []), ...(isCopiedBy(row, false) ? ["copied"] : [])].join(
+    ", ",
+  );
 }

@@ -10,7 +10,8 @@ async function textsOf(nodes) {
 }
 
 test("members that differ in needing a password are reported, also to someone who lacks it", async () => {
-  const text = "Clients need a password on 10.0.0.1:2, but none on 10.0.0.1:1, 10.0.0.1:3.";
+  const text =
+    "Clients need a password on 10.0.0.1:2, but none on 10.0.0.1:1, 10.0.0.1:3, where requirepass is missing.";
   expect(await textsOf([open, guarded, open])).toEqual([text]);
   expect(await textsOf([open, { refusal: "NOAUTH Authentication required." }, open])).toEqual([text]);
 });

@@ -65,7 +65,14 @@ export const rooms: Readonly<Record<string, Room>> = {
     modules: ["bun", "node:*"],
   },
   archive: {
-    rooms: ["base", "config/config.ts", "object-store", "raft/types.ts", "storage/log/record.ts"],
+    rooms: [
+      "base",
+      "config/config.ts",
+      "config/copied-options.ts",
+      "object-store",
+      "raft/types.ts",
+      "storage/log/record.ts",
+    ],
     modules: ["node:crypto", "node:fs"],
   },
   // Whose slots the keys are in is state that replicas share as well.
@@ -194,6 +201,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "config/option.ts",
       "config/options.ts",
       "config/parse-value.ts",
+      "resp/link-errors.ts",
       "resp/reply-parser.ts",
       "shard-state/slots.ts",
     ],
@@ -274,15 +282,33 @@ export const rooms: Readonly<Record<string, Room>> = {
     ],
     modules: ["node:*"],
   },
+  // Prepares a new machine: its options and its installation.
+  setup: { rooms: [...all, "host", "cli"], modules: ["node:*"] },
   "heartbeat-worker.ts": { rooms: ["base", ...system, "peer"], modules: ["node:*"] },
   "serving-node.ts": { rooms: all, modules: [] },
   "serving-gateway.ts": { rooms: [...all, "serving-node.ts"], modules: [] },
   "server-process.ts": { rooms: [...all, "host/host-link.ts", "serving-gateway.ts"], modules: [] },
-  "serve.ts": { rooms: [...all, "server-process.ts", "serving-node.ts"], modules: ["node:*"] },
+  "serve.ts": {
+    rooms: [...all, "host/plan.ts", "setup", "server-process.ts", "serving-node.ts"],
+    modules: ["node:*"],
+  },
   "serve-gateway.ts": { rooms: [...all, "server-process.ts", "serving-gateway.ts"], modules: [] },
-  "check-restart.ts": { rooms: [...all, "host", "serve.ts", "server-process.ts"], modules: ["node:*"] },
+  "check-install.ts": { rooms: [...all, "cli", "setup", "check-restart.ts"], modules: ["node:*"] },
+  "check-restart.ts": {
+    rooms: [...all, "host", "setup", "serve.ts", "server-process.ts"],
+    modules: ["node:*"],
+  },
   "main.ts": {
-    rooms: [...all, "cli", "host", "check-restart.ts", "serve.ts", "serve-gateway.ts", "server-process.ts"],
+    rooms: [
+      ...all,
+      "cli",
+      "host",
+      "check-install.ts",
+      "check-restart.ts",
+      "serve.ts",
+      "serve-gateway.ts",
+      "server-process.ts",
+    ],
     modules: ["node:*"],
   },
 };

@@ -1,6 +1,7 @@
 // The family of RAFT.* commands.
 
 import { gatewayCommand } from "./gateway.ts";
+import { optionsCommand } from "./options.ts";
 import { restartCommand } from "./restart.ts";
 import { witnessCommands } from "./witness.ts";
 import type { Command } from "../../engine/command.ts";
@@ -21,6 +22,7 @@ export const raftCommands: readonly Command[] = [
   ...bootstrapCommands,
   ...haltCommands,
   restartCommand,
+  optionsCommand,
   slotSizesCommand,
   ...witnessCommands,
 ];

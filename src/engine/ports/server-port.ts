@@ -66,6 +66,8 @@ export interface ServerPort {
   abortShutdown(): boolean;
   /** Null if the process cannot restart itself. */
   readonly restart: RestartPort | null;
+  /** `done` gets the `ArchiveAccess` of this node as JSON; "" without an archive, or if its secrets cannot be read. */
+  archiveAccess(done: (json: string) => void): void;
 }
 
 /** The ACL users and permissions on this node: those of the applied state, plus the node's own passwords. */

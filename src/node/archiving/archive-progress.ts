@@ -23,6 +23,8 @@ export interface ArchiveStatus {
   readonly failures: number;
   /** "" unless the state is `failing`. */
   readonly lastError: string;
+  /** Of the key with which this node encrypts. */
+  readonly keyId: string;
 }
 
 /** The activities that can fail independently. */

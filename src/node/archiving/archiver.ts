@@ -68,6 +68,7 @@ export class Archiver {
       uploadedBytes,
       failures,
       lastError,
+      keyId: this.#options.archive.keys[0].id,
     };
   }
 

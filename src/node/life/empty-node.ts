@@ -69,6 +69,8 @@ export class EmptyNode {
   #joined: Done | null = null;
   #lastJoinFailure = "";
   #isJoining = false;
+  /** The bootstrap waits for the options of its cluster. */
+  #isCopying = false;
 
   constructor(options: EmptyNodeOptions) {
     this.#options = options;
@@ -87,6 +89,11 @@ export class EmptyNode {
 
   get #isIdle(): boolean {
     return this.#options.life.isEmpty() && !this.#isJoining;
+  }
+
+  /** A former member keeps the options that it has. */
+  get #copiesOptions(): boolean {
+    return this.#search === null && this.#options.copier?.isPending === true;
   }
 
   /** As `RaftStatus.joinStatus`. */
@@ -229,6 +236,7 @@ export class EmptyNode {
         this.bootstrapByOption();
       },
       join: (members) => this.#joinFromBootstrap(members),
+      copiesName: () => this.#copiesOptions && config.origin("cluster-name").kind === "default",
     });
   }
 
@@ -307,6 +315,7 @@ export class EmptyNode {
       if (reason !== this.#lastJoinFailure) this.#options.logger.warning(`Not joined yet: ${reason}`);
       this.#lastJoinFailure = reason;
     };
+    if (this.#copiesOptions) return this.#copyOptions(members, failed);
     // After its disk has been wiped, a node finds the id of its command line used by the member that is expected here.
     const call = this.#lastJoinFailure.includes(errors.nodeIdUsed)
       ? this.#options.life.calls().fromOwnCluster
@@ -315,6 +324,16 @@ export class EmptyNode {
     if (request === null) return;
     this.#isSearchJoining = search !== null;
     this.#join({ ...(call !== null && { clusterId: call.clusterId }), ...request, failed }, () => undefined);
+  }
+
+  /** The next round joins. */
+  #copyOptions(members: readonly Address[], failed: JoinRequest["failed"]): void {
+    if (this.#isCopying) return;
+    this.#isCopying = true;
+    this.#options.copier?.copy(members, true, (reason) => {
+      this.#isCopying = false;
+      if (reason !== null) failed({ kind: "failed", reason, refusals: [] });
+    });
   }
 
   #join(wanted: JoinRequest, done: Done): void {
@@ -340,7 +359,9 @@ export class EmptyNode {
         return done(errors.joinFailed);
       }
       logger.notice(`Joined cluster ${result.clusterId} as node ${nodeId} at ${formatAddress(self)}`);
-      this.#joined = done;
+      // A restart would lose an operator's command, so that node copies the options after it has joined.
+      const copy = (): void => this.#options.copier?.copy(addresses, false, () => done(null));
+      this.#joined = this.#copiesOptions ? copy : done;
       this.#becomeMember({ clusterId: result.clusterId, nodeId, founder: null, address: self });
       clock.after(joinSettleMs, () => this.answerJoin());
     });

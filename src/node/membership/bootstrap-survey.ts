@@ -11,6 +11,7 @@ import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
+import { refusalForNode } from "../../resp/link-errors.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { RemoteAnswer } from "../requests/resp-client.ts";
 import { type BootstrapState, bootstrapStateOf, textsOf } from "./bootstrap-state.ts";
@@ -238,7 +239,7 @@ export class BootstrapSurvey {
   /** Says why a node cannot be asked, such as a certificate for another host or a wrong password. */
   #logFailure(address: string, answer: RemoteAnswer): void {
     const error = answer.kind === "reply" && answer.value.kind === "error" ? answer.value.text : "";
-    const failure = answer.kind === "reply" ? error : answer.reason;
+    const failure = answer.kind === "reply" ? refusalForNode(error) : answer.reason;
     if (failure !== "" && failure !== this.#failures.get(address))
       this.#options.logger.notice(`Cannot ask ${address} whether it is in a cluster: ${failure}`);
     if (failure !== "") this.#roundFailures.set(address, failure);

@@ -47,6 +47,8 @@ export interface BootstrapOptions {
   /** Gets the clocks of the nodes that have voted, as `ClockReadings.offsetsMs`. */
   readonly found: (offsetsMs: readonly number[]) => void;
   readonly join: (addresses: readonly Address[]) => void;
+  /** This node has no `cluster-name`, and would copy that of the cluster which it joins. */
+  readonly copiesName: () => boolean;
 }
 
 const roundPauseMs = 200;
@@ -109,7 +111,9 @@ export class Bootstrap {
     const self = this.#options.self();
     const kin = found.filter(({ state }) => state.clusterName === self.clusterName);
     this.#warnOfSharedAddress(self, kin);
-    const members = kin.filter(({ state }) => state.member);
+    const takesAnyName =
+      this.#options.expect === 0 && this.#options.copiesName() && !kin.some(({ state }) => state.member);
+    const members = (takesAnyName ? found : kin).filter(({ state }) => state.member);
     if (members.length > 0) {
       this.#options.join(members.map(({ address }) => address));
       return this.#again();

@@ -14,6 +14,7 @@ import { addressesOf, findSharedNames } from "./join-addresses.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { NodeId } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { refusalForNode } from "../../resp/link-errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { callRemote } from "../requests/remote-call.ts";
 import type { RemoteAnswer } from "../requests/resp-client.ts";
@@ -219,7 +220,7 @@ const addressInUseForm = /^ERR node (\d+) has this address/;
 /** The reply says to remove the member, which is wrong if the new node announces that member's address by mistake. */
 function withAddressAdvice(error: string): string {
   if (/^(WRONGPASS|DENIED) /.test(error))
-    return `${error.replace(/\.$/, "")}. If that cluster has a cluster-token, this node needs it too`;
+    return `${refusalForNode(error).replace(/\.$/, "")}. If that cluster has a cluster-token, this node needs it too`;
   const id = addressInUseForm.exec(error)?.[1];
   if (id === undefined) return error;
   return `this node announces the address of node ${id}, which is running: restart this node with its own address in --addr host:port. To replace node ${id} instead, stop it first`;

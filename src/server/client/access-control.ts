@@ -128,13 +128,18 @@ export class AccessControl implements AccessPort {
 
   /** Warns when `default` does not need the password in this node's requirepass. */
   #warnOfIgnoredPassword(): void {
-    const isIgnored = this.#isPasswordOwn && this.isNodePasswordIgnored;
+    const isIgnored = this.#isPasswordOwn && this.isGivenPasswordIgnored;
     if (isIgnored && !this.#wasPasswordIgnored) {
       this.#options.logger.warning(
         "This node's requirepass is ignored: CONFIG SET or ACL SETUSER has given the user `default` another password on all nodes. To change that, use CONFIG SET requirepass",
       );
     }
     this.#wasPasswordIgnored = isIgnored;
+  }
+
+  /** A password that was copied from the cluster is outdated by design when the cluster replaces it. */
+  get isGivenPasswordIgnored(): boolean {
+    return this.isNodePasswordIgnored && this.#options.config.origin("requirepass").kind !== "copied";
   }
 
   get isNodePasswordIgnored(): boolean {

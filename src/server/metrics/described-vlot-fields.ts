@@ -91,6 +91,7 @@ export const vlotSections = [
       ["The [gaps](archive.md#when-the-store-is-down) that this node has recorded.", "archive_gaps"],
       ["What this node has uploaded.", "archive_uploaded_objects archive_uploaded_bytes"],
       ["Failed attempts to read or write the archive.", "archive_failures"],
+      ["The id of the key with which this node encrypts; zeros without one.", "archive_key_id"],
       ["The error while the state is `failing`.", "archive_last_error"],
     ],
   },

@@ -17,6 +17,7 @@ const notStarted: ArchiveStatus = {
   uploadedBytes: 0,
   failures: 0,
   lastError: "",
+  keyId: "",
 };
 
 const errorLengthMax = 1000;
@@ -48,6 +49,7 @@ function fieldsOf(archive: ArchiveStatus, intervalMs: number): readonly Field[] 
     ["archive_uploaded_objects", archive.uploadedObjects],
     ["archive_uploaded_bytes", archive.uploadedBytes],
     ["archive_failures", archive.failures],
+    ["archive_key_id", archive.keyId],
     ["archive_last_error", oneLine(archive.lastError)],
   ];
 }

@@ -5,6 +5,7 @@ import { addressProblemOf } from "../../../src/cli/wait.ts";
 import { otherAddresses } from "../../../src/cli/ask-node.ts";
 import { ClusterPoller } from "../../../src/health/cluster-poller.ts";
 import { infoFields } from "../../../src/health/reply-values.ts";
+import { ShardsPoller } from "../../../src/health/shards-poller.ts";
 import { readiness } from "../../../src/web/health.ts";
 import { virtualPort } from "../world/virtual-process.ts";
 import { worldStartMs } from "../world/virtual-time.ts";
@@ -31,17 +32,31 @@ function addressOf(world, machine) {
   return { host: world.network.addressOf(machine.name), port: virtualPort };
 }
 
-/** Without hints. */
-export async function doctor(world, machine) {
-  const poller = new ClusterPoller({
+function pollerOptions(world, machine) {
+  return {
     start: addressOf(world, machine),
     ask: (address, args) => Promise.resolve(ask(world, machine, address, args)),
     clock: { monotonicMs: () => world.time.nowMs, wallMs: () => worldStartMs + world.time.nowMs },
     isEncrypted: false,
+  };
+}
+
+/** Without hints. */
+export async function doctor(world, machine) {
+  const { findings } = await new ClusterPoller({
+    ...pollerOptions(world, machine),
     readsSettings: false,
-  });
-  const { findings } = await poller.poll();
+  }).poll();
   return findings.filter(({ severity, text }) => severity !== "hint" && !unrelated.test(text));
+}
+
+/** With hints, and with the findings about options and shards. */
+export async function allFindings(world, machine) {
+  const { cluster } = await new ShardsPoller({
+    ...pollerOptions(world, machine),
+    readsSettings: true,
+  }).poll();
+  return cluster.findings;
 }
 
 function reportFrom(world, machine, address) {

@@ -2,6 +2,7 @@
 
 import type { Environment } from "./base/environment.ts";
 import { featureLevel, vlotCommit, vlotVersion } from "./base/version.ts";
+import { checkInstall, checkInstallCommand } from "./check-install.ts";
 import { checkRestart } from "./check-restart.ts";
 import { archive } from "./cli/archive/archive-command.ts";
 import { log } from "./cli/archive/log-command.ts";
@@ -196,6 +197,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
   if (argv[0] === "help") return printHelp(helpText);
   if (argv[0] === updatePodsCommand)
     process.exit(await updatePods(argv[1], { wallMs: systemClock.wallMs, pause }));
+  if (argv[0] === checkInstallCommand) return checkInstall(argv.slice(1), env).then(() => process.exit(0));
   if (restartState() !== null) deferHangUp();
   const host = hostLinkOf(argv);
   startFiles.inherit(env);
@@ -204,6 +206,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
     files: startFiles,
     subcommands: Object.keys(subcommands),
     readUsers: firstUsers,
+    rootOf: host === null ? undefined : rootOf,
   };
   if (argv[0] === checkCommand) return runRestartCheck(argv, surroundings);
   const parse = (): Invocation => parseArguments(host === null ? argv : argv.slice(2), surroundings);

@@ -2,11 +2,12 @@
 # Installs vlot as a systemd service. Run it as root.
 #
 #   install.sh --from URL-or-folder [--option value ...]   installs a release, writes the configuration, and starts the service
+#   install.sh --from URL-or-folder --reconfigure ...      the same, and changes the given options of a service that has been in use
 #   install.sh executable                                  in a checkout: installs that file, and starts nothing
 #   install.sh [--from URL-or-folder] --purge              stops and removes vlot, with its configuration and logs, but not its data
 #
-# The options are those of vlot; with --role gateway, the service is vlot-gateway. Secrets come from VLOT_CLUSTER_TOKEN and
-# VLOT_REQUIREPASS, or VLOT_GATEWAY_TOKEN. An existing configuration is kept, and a running node is not restarted.
+# The options are those of vlot, as flags or as VLOT_ variables; with --role gateway, the service is vlot-gateway. The executable checks them
+# before anything is written, and a first installation that fails is undone. A service that has been in use is not restarted.
 # With ROOT=/some/directory the files go under that directory, no user is created, and --from starts the node as a daemon.
 #
 # Only the last line runs anything, so a download of this script that is cut off does nothing.
@@ -18,7 +19,7 @@ fail() {
 }
 
 usage() {
-  echo "Usage: sh install.sh --from URL-or-folder [--option value ...] | executable | --purge" >&2
+  echo "Usage: sh install.sh --from URL-or-folder [--reconfigure] [--option value ...] | executable | --purge" >&2
   exit 2
 }
 
@@ -32,7 +33,7 @@ platform() {
     "Linux aarch64" | "Linux arm64") name=linux-arm64 ;;
     *) fail "the service runs on Linux with x64 or arm64, and this is $(uname -s) with $(uname -m)" ;;
   esac
-  if getconf GNU_LIBC_VERSION >/dev/null 2>&1; then echo "$name"; else echo "$name-musl"; fi
+  if getconf GNU_LIBC_VERSION >/dev/null 2>&1 || ! ls /lib/ld-musl-* >/dev/null 2>&1; then echo "$name"; else echo "$name-musl"; fi
 }
 
 download() { # file of the release
@@ -50,8 +51,36 @@ download_checked() { # file of the release
     fail "$from/$1 does not match SHA256SUMS: it is corrupt or incomplete; nothing was installed"
 }
 
+# Saves what is at a place, or records the first folder on the way there that does not exist, for undo.
+remember() { # place
+  [ -n "$undoes" ] || return 0
+  new=$root$1
+  if [ -f "$new" ]; then
+    mkdir -p "$(dirname "$work/saved$1")" && cp -a "$new" "$work/saved$1"
+  elif [ ! -e "$new" ]; then
+    while [ ! -e "$(dirname "$new")" ]; do new=$(dirname "$new"); done
+    printf '%s\n' "$new" >>"$work/created"
+  fi
+}
+
+undo() {
+  set +e
+  if has_systemd; then systemctl disable --now "$service" 2>/dev/null; fi
+  stop
+  # The node may have joined its cluster just before an interruption.
+  [ -z "$(find "$root/var/lib/$service" -name identity -newer "$work/plan" 2>/dev/null)" ] ||
+    fail "the installation is kept, because the node has become a member. Run the command again"
+  while IFS= read -r path; do rm -rf "$path"; done <"$work/created"
+  (cd "$work/saved" && find . ! -type d) | while IFS= read -r path; do mv -f "$work/saved/$path" "$root/$path"; done
+  if [ -n "$has_made_user" ]; then userdel vlot 2>/dev/null || deluser vlot; fi
+  if has_systemd; then systemctl daemon-reload && systemctl reset-failed "$service" 2>/dev/null; fi
+  echo "install.sh: the installation was undone" >&2
+}
+
 put() { # mode, file, place
-  install -D -m "$1" "$2" "$root$3"
+  remember "$3"
+  install -D -m "$1" "$2" "$root$3.new"
+  mv -f "$root$3.new" "$root$3"
   echo "wrote $root$3"
 }
 
@@ -70,11 +99,16 @@ purge() {
 
 install_files() { # executable
   if [ -z "$root" ] && ! id vlot >/dev/null 2>&1; then
-    useradd --system --user-group --home-dir /var/lib/vlot --shell /usr/sbin/nologin vlot
+    if command -v useradd >/dev/null; then
+      useradd --system --user-group --home-dir /var/lib/vlot --shell /usr/sbin/nologin vlot
+    else
+      addgroup -S vlot && adduser -S -D -H -G vlot -h /var/lib/vlot vlot
+    fi
+    has_made_user=yes
   fi
   # A running node keeps using the old executable until it is restarted. The units allow it to run a new one only from this folder.
-  install -D -m 755 "$1" "$root/usr/local/lib/vlot/bin/vlot.new"
-  mv "$root/usr/local/lib/vlot/bin/vlot.new" "$root/usr/local/lib/vlot/bin/vlot"
+  put 755 "$1" /usr/local/lib/vlot/bin/vlot >/dev/null
+  remember /usr/local/bin/vlot
   [ -d "$root/usr/local/bin" ] || install -d "$root/usr/local/bin"
   ln -sf ../lib/vlot/bin/vlot "$root/usr/local/bin/vlot.new"
   mv "$root/usr/local/bin/vlot.new" "$root/usr/local/bin/vlot"
@@ -90,167 +124,114 @@ protect_configuration() {
   [ -n "$root" ] || chown -R vlot:vlot /etc/vlot
 }
 
-# Prints a value as one word of a configuration file, whatever its characters are.
-word() {
-  case $1 in
-    *"$newline"*) fail "the value of an option has a line break; nothing was installed" ;;
-    "" | *[!A-Za-z0-9.,:/@_=+*-]*) printf ' "%s"' "$(printf %s "$1" | sed 's/[\\"]/\\&/g')" ;;
-    *) printf ' %s' "$1" ;;
-  esac
-}
-
-# Prints a line for each option. An option without a value, such as --init, gets yes.
-option_lines() {
-  while [ $# -gt 0 ]; do
-    name=${1#--}
-    case $1 in --[a-z]*) ;; *) fail "expected an option such as --join, but got '$1'" ;; esac
-    shift
-    case $name in *=*) set -- "${name#*=}" "$@" && name=${name%%=*} ;; esac
-    case $name in *[!a-z0-9.-]*) fail "'--$name' is not an option of vlot" ;; esac
-    printf %s "$name"
-    case ${1---} in --*) printf ' yes' ;; esac
-    while [ $# -gt 0 ] && [ "${1#--}" = "$1" ]; do
-      word "$1"
-      shift
-    done
-    echo
-  done
-}
-
-# Prints the configuration of a new installation whose secrets are in the folder $1.
-configuration() {
-  if [ "$service" = vlot ]; then
-    grep -v '^dir \|^logfile ' "$files/vlot.conf"
-    printf '\n# Written by install.sh.\n'
-    echo "dir$(word "$root/var/lib/vlot")"
-    echo "logfile$(word "$root/var/log/vlot/vlot.log")"
+is_running() { # service
+  if has_systemd; then
+    systemctl is-active --quiet "$1"
   else
-    printf '# Configuration of a vlot gateway, written by install.sh.\nbind 127.0.0.1\n'
+    pid=$(cat "$root/run/$1.pid" 2>/dev/null) && [ -n "$pid" ] && kill -0 "$pid" 2>/dev/null
   fi
-  for secret in $secrets; do
-    [ ! -e "$work/$secret" ] || echo "$secret-file$(word "$1/$secret")"
-  done
-  cat "$work/options"
 }
 
-variable_of() { # secret
-  echo "VLOT_$(echo "$1" | tr a-z- A-Z_)"
-}
-
-# Moves the secrets from the environment to files. The service gets no variable of this script, so the checks here must not see any.
-take_secrets() {
-  for secret in $secrets; do
-    value=$(printenv "$(variable_of "$secret")" || true)
-    [ -z "$value" ] || (umask 077 && printf '%s\n' "$value" >"$work/$secret")
-  done
-  for variable in $(env | sed -n 's/^\(VLOT_[A-Z0-9_]*\)=.*/\1/p'); do unset "$variable"; done
-}
-
-# Checks a new configuration. vlot's messages name temporary files, so they are rewritten to name what the user has given.
-check_configuration() {
-  configuration "$work" >"$work/trial.conf"
-  "$program" "$work/trial.conf" --print-config >/dev/null 2>"$work/messages" && is_valid=yes || is_valid=no
-  folder=$(printf %s "$work" | sed 's/[][\\.*^$|]/\\&/g')
-  place="at $folder/trial.conf:[0-9]*"
-  set --
-  for secret in $secrets; do
-    grep -q "^$secret-file " "$work/options" ||
-      set -- "$@" -e "s|$secret-file $place|$(variable_of "$secret")|g" -e "s|'$folder/$secret'|the value|g"
-  done
-  sed "$@" -e "s|\([a-z0-9.-]*\) $place|--\1|g" -e "s|$folder/trial.conf, line [0-9]*: ||" "$work/messages" >&2
-  [ "$is_valid" = yes ] || fail "vlot refuses the options or secrets; nothing was installed"
-}
-
-# Names the given options and secrets that the existing configuration does not have. Their values are not printed: they may be secret.
-warn_of_unapplied() {
-  for name in $(cut -d ' ' -f 1 "$work/options" | sort -u); do
-    # Of several lines for one option, the last ones count.
-    existing=$(grep "^$name " "$root$conf" | tail -n "$(grep -c "^$name " "$work/options")")
-    [ "$existing" = "$(grep "^$name " "$work/options")" ] ||
-      echo "install.sh: WARNING: --$name was not applied. To change it, edit $root$conf and restart $service." >&2
-  done
-  for secret in $secrets; do
-    file=$root/etc/vlot/$secret
-    [ -e "$work/$secret" ] || continue
-    if ! grep -qxF "$secret-file$(word "$file")" "$root$conf"; then
-      remedy="To use it, write it to $file, add the option $secret-file to $root$conf,"
-    elif [ "$(cat "$file" 2>/dev/null)" != "$(cat "$work/$secret")" ]; then
-      remedy="To change it, edit $file"
-    else
-      continue
-    fi
-    echo "install.sh: WARNING: $(variable_of "$secret") was not applied. $remedy and restart $service." >&2
-  done
+stop() {
+  if has_systemd; then
+    systemctl stop "$service" 2>/dev/null || ! is_running "$service"
+  elif is_running "$service"; then
+    kill "$pid"
+    while is_running "$service"; do sleep 1; done
+  fi
 }
 
 start() {
-  pidfile=$root/run/$service.pid
+  for place in "/var/lib/$service" /var/log/vlot "/run/$service.pid"; do remember "$place"; done
   if has_systemd; then
-    systemctl is-active --quiet "$service" && is_running=yes || is_running=no
-  else
-    [ -s "$pidfile" ] && kill -0 "$(cat "$pidfile")" 2>/dev/null && is_running=yes || is_running=no
-  fi
-  if [ "$is_running" = yes ] && [ "$service" = vlot ]; then
-    echo "The node still runs its old executable. When all machines have the new one, run: vlot restart"
-  elif [ "$is_running" = yes ]; then
-    echo "The gateway still runs its old executable. A restart closes its clients' connections: systemctl restart $service"
-  elif has_systemd; then
-    systemctl enable --now "$service" || fail "the service did not start: see systemctl status $service"
+    systemctl enable --now "$service" || fail "$service did not start: $(systemctl show --value --property StatusText "$service")"
     echo "started $service"
   elif [ -n "$root" ]; then
-    mkdir -p "$root/run" "$root/var/log/vlot"
-    "$root/usr/local/bin/vlot" "$root$conf" --daemonize yes --pidfile "$pidfile" </dev/null
-    echo "started $service; its process id is in $pidfile"
+    mkdir -p "$root/run" "$root/var/log/vlot" "$root/var/lib/$service"
+    # As under systemd, the service gets its own variables, and no option from this shell.
+    (
+      for variable in $(env | sed -n 's/^\(VLOT_[A-Z0-9_]*\)=.*/\1/p'); do unset "$variable"; done
+      . "$work/variables"
+      "$root/usr/local/bin/vlot" "$root$conf" --daemonize yes --pidfile "$root/run/$service.pid" </dev/null
+    ) || fail "$service did not start"
+    echo "started $service; its process id is in $root/run/$service.pid"
   else
+    undoes=
+    install -d -m 750 -o vlot -g vlot "/var/lib/$service" /var/log/vlot
     fail "vlot is installed, but this machine has no systemd to start it. Have your supervisor run, as the user vlot: vlot $conf"
+  fi
+}
+
+# The executable checks all input, and writes the new files to $work/etc. src/check-install.ts describes the plan.
+plan() {
+  rm -rf "${work:?}/etc"
+  running=$(for each in vlot vlot-gateway; do if is_running "$each"; then echo "$each"; fi; done)
+  "$program" check-install "$work" "$running" "$@" || fail "nothing was installed"
+  read -r action service conf unused <"$work/plan"
+}
+
+install_settings() {
+  for file in "$work"/etc/vlot/* "$work"/etc/default/*; do
+    [ ! -e "$file" ] || [ "$file" = "$work$conf" ] || put 600 "$file" "${file#"$work"}"
+  done
+  put "$(stat -c %a "$root$conf" 2>/dev/null || echo 640)" "$work$conf" "$conf"
+  protect_configuration
+}
+
+say_how_to_restart() { # service, what it still has
+  if [ "$1" = vlot-gateway ]; then
+    echo "The gateway still $2. A restart closes its clients' connections: systemctl restart $1"
+  elif [ "$action" = upgrade ]; then
+    echo "The node still $2. When all machines have the new one, run: vlot restart"
+  elif [ -e "$work/etc/default" ]; then
+    echo "The node still $2. On one machine after the other, run: systemctl restart vlot && vlot wait"
+  else
+    echo "The node still $2. When all machines have the new ones, run: vlot restart"
   fi
 }
 
 install_release() {
   command -v xz >/dev/null || fail "xz is needed: install the package xz-utils or xz"
-  option_lines "$@" >"$work/options"
-  service=vlot conf=/etc/vlot/vlot.conf secrets="cluster-token cluster-password requirepass"
-  if grep -qx 'role gateway' "$work/options"; then
-    service=vlot-gateway conf=/etc/vlot/gateway.conf secrets="gateway-token gateway-password"
-  fi
-  take_secrets
-  name=vlot-$(platform)
-  download_checked "$name.xz"
-  xz --decompress "$work/$name.xz"
-  program=$work/$name
+  program=$work/vlot-$(platform)
+  download_checked "${program##*/}.xz"
+  xz -d "$program.xz"
   chmod 755 "$program"
-  "$program" --version || fail "the executable does not run here (if $work is mounted noexec, set TMPDIR); nothing was installed"
-
-  if [ -e "$root$conf" ]; then
-    install_files "$program"
-    echo "kept $root$conf and the secrets; edit them to change an option"
-    warn_of_unapplied
-  else
-    check_configuration
-    configuration "$root/etc/vlot" >"$work/final.conf"
-    install_files "$program"
-    for secret in $secrets; do
-      [ ! -e "$work/$secret" ] || put 600 "$work/$secret" "/etc/vlot/$secret"
-    done
-    put 640 "$work/final.conf" "$conf"
-    protect_configuration
+  version=$("$program" --version) || fail "the executable does not run here (if $work is mounted noexec, set TMPDIR); nothing was installed"
+  case $version in "vlot 0.18."*) download_checked install.sh && sh "$work/install.sh" --from "$from" "$@"; return ;; esac
+  echo "$version"
+  plan "$@"
+  if [ "$action" = repair ]; then
+    stop
+    # The node may have taken its first write since the check.
+    [ -z "$unused" ] || plan "$@"
+    [ -z "$unused" ] || rm -r "${unused:?}/node"
   fi
-  start
+  if [ "$action" = install ]; then mkdir "$work/saved" && : >"$work/created" && undoes=yes; fi
+  install_files "$program"
+  if [ "$action" = upgrade ]; then
+    echo "kept $root$conf and the secrets"
+    for each in $running; do say_how_to_restart "$each" "runs its old executable"; done
+  else
+    install_settings
+    if is_running "$service"; then say_how_to_restart "$service" "has its old settings"; fi
+  fi
+  is_running "$service" || start
+  undoes=
 }
 
 main() {
   root=${ROOT:-}
   units="vlot.service vlot@.service vlot-gateway.service"
-  newline='
-'
   files=$(dirname "$0")
-  from=
+  from='' undoes='' has_made_user=''
+  case $root in /* | "") ;; *) root=$PWD/$root && export ROOT="$root" ;; esac
+  [ -n "$root" ] || [ $# -eq 0 ] || [ "$(id -u)" = 0 ] || fail "run this as root. With sudo, use sudo -E sh, which keeps the exported secrets"
   if [ "${1:-}" = --from ]; then
     [ -n "${2:-}" ] || usage
     from=${2%/}
     shift 2
     work=$(mktemp -d)
-    trap 'rm -rf "$work"' EXIT
+    trap '[ -z "$undoes" ] || (undo) || true; rm -rf "$work"' EXIT
     trap 'exit 1' HUP INT TERM
     download SHA256SUMS
     download_checked vlot-service.tar.gz

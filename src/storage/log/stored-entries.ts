@@ -29,7 +29,7 @@ export interface StoredEntriesOptions {
   readonly owner: Owner;
   /** What the first entry follows. */
   readonly after: ChainPoint;
-  /** The last entry, which is durable and committed. */
+  /** The last entry, which is durable and committed. Infinity reads to the end, where a half-written entry counts as damaged. */
   readonly toIndex: LogIndex;
 }
 
@@ -62,7 +62,7 @@ export function* storedEntries(options: StoredEntriesOptions): Generator<StoredE
       segment.file.close();
     }
   }
-  if (previous.index < toIndex) throw logMissing(directory);
+  if (previous.index < (toIndex === Infinity ? 1 : toIndex)) throw logMissing(directory);
 }
 
 /** The entries of one segment that follow `after`, up to `toIndex`. */

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { readPages, root } from "../../docs/pages.ts";
 import { type ChartValues, helmPath, renderChart, statefulSetIn } from "../../support/helm.ts";
 import { lanScenario } from "../../support/lan.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { minioPath } from "../../support/s3-server.ts";
 import type { Place } from "../../support/scenario.ts";
 import { newToken } from "../../support/tokens.ts";
@@ -23,6 +23,7 @@ interface Story {
   readonly steps: readonly Step[];
   /** The path of another program that it needs; null if that is missing. */
   readonly needs?: string | null;
+  readonly isLongest?: true;
 }
 
 const stories: readonly Story[] = [
@@ -32,7 +33,6 @@ const stories: readonly Story[] = [
     steps: [
       "three-machines#start-the-cluster",
       "connect#set-up-a-gateway",
-      "connect#give-the-application-its-own-user",
       startOldRedis,
       "move-from-redis#copy-and-switch",
       "move-from-redis#undo",
@@ -81,6 +81,17 @@ const stories: readonly Story[] = [
     ],
   },
   {
+    title: "a single machine grows to three, and is replaced",
+    needs: minioPath,
+    steps: growthSteps(1),
+  },
+  {
+    title: "a single machine with two shards grows to three, and is replaced",
+    needs: minioPath,
+    isLongest: true,
+    steps: growthSteps(2),
+  },
+  {
     title: "a single machine is uninstalled, and becomes one of two beside a witness",
     steps: ["install#a-single-machine", "install#uninstall", "two-machines#start-the-cluster"],
   },
@@ -91,15 +102,18 @@ test("the stories have every section of the guide that has commands", () => {
   expect(new Set(followed)).toEqual(new Set(guideSections.keys()));
 });
 
-for (const { title, steps, needs } of stories) {
-  long(needs === null ? leaveOut : lanScenario)(`the guide: ${title}`, async (place: Place) => {
-    const site = await Site.make(place);
-    const reader = new Reader(place, site);
-    reader.values.set("vlot_cluster_...", newToken()).set("linux-x64", `linux-${process.arch}`);
-    await serveRelease(site);
-    for (const step of steps)
-      await (typeof step === "string" ? reader.follow(step) : step(site, reader, place));
-  });
+for (const { title, steps, needs, isLongest } of stories) {
+  (isLongest ? longest : long)(needs === null ? leaveOut : lanScenario)(
+    `the guide: ${title}`,
+    async (place: Place) => {
+      const site = await Site.make(place);
+      const reader = new Reader(place, site);
+      reader.values.set("vlot_cluster_...", newToken()).set("linux-x64", `linux-${process.arch}`);
+      await serveRelease(site);
+      for (const step of steps)
+        await (typeof step === "string" ? reader.follow(step) : step(site, reader, place));
+    },
+  );
 }
 
 long(test.skipIf(helmPath === null))("the guide: the chart takes its values", () => {
@@ -107,6 +121,37 @@ long(test.skipIf(helmPath === null))("the guide: the chart takes its values", ()
   const [{ env }] = statefulSetIn(renderChart(values)).spec.template.spec.containers;
   expect(env).toContainEqual({ name: "VLOT_MAXMEMORY", value: String(2 * 2 ** 30) });
 });
+
+/** At the end, all machines have copied their options, and the gateway's `join` names none that runs. */
+function growthSteps(shardCount: number): readonly Step[] {
+  const archive =
+    "VLOT_ARCHIVE_URL=s3://backups/vlot VLOT_ARCHIVE_ENDPOINT=http://s3.example:9000 VLOT_ARCHIVE_KEY_FILE=key";
+  const login = "AWS_ACCESS_KEY_ID=your-key-id AWS_SECRET_ACCESS_KEY=your-secret-key";
+  const variables = `VLOT_REQUIREPASS=secret VLOT_PROCESSES=${shardCount} VLOT_METRICS_PORT=9121 ${archive} ${login}`;
+  const followers = (site: Site): Promise<unknown> =>
+    untilRuns(site, "m1", `[ $(vlot status | grep -c ' follower ') = ${2 * shardCount} ]`);
+  const cli = "vlot cli redis://:secret@127.0.0.1";
+  return [
+    startObjectStore,
+    on(["m1"], "openssl rand -hex 32 >key"),
+    async (_, reader) => reader.values.set("VLOT_REQUIREPASS=secret", variables),
+    "install#a-single-machine",
+    on(["m1"], "vlot wait --slots && vlot cli 127.0.0.1 MSET a 1 b 2"),
+    "grow#from-one-machine-to-three",
+    followers,
+    async (_, reader) => reader.values.set("--join m1,m2,m3", "--join m3"),
+    "connect#set-up-a-gateway",
+    async (site) => (await site.machine("m3")).powerOff(),
+    "grow#replace-a-dead-machine",
+    followers,
+    (site) =>
+      untilRuns(site, "m4", "vlot doctor | grep 'No problems found' && curl -fs http://m4:9121/readyz"),
+    async (site) => (await site.machine("m1")).powerOff(),
+    on(["app"], "systemctl restart vlot-gateway"),
+    (site) => untilRuns(site, "app", `[ "$(${cli} MGET a b | xargs)" = "1 2" ] && ${cli} SET last write`),
+    (site) => untilRuns(site, "m4", "vlot log --key last | grep write"),
+  ];
+}
 
 function blockOf(page: string, firstLine: string): string {
   const { blocks } = readPages().find(({ path }) => path === `docs/guide/${page}.md`)!;

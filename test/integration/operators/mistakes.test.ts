@@ -1,60 +1,12 @@
-// What install.sh and the subcommands tell an operator who has made a common mistake.
+// What the subcommands tell an operator who has made a common mistake.
 
 import { expect } from "bun:test";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { root } from "../../docs/pages.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { vlotExecutable } from "../../support/executable.ts";
 import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
-import { type Place, scenario } from "../../support/scenario.ts";
+import { scenario } from "../../support/scenario.ts";
 import { newToken } from "../../support/tokens.ts";
 import { until } from "../../support/until.ts";
-
-/** Returns a function that runs install.sh and returns its standard error. The release's executable checks options, and starts no node. */
-async function installer(
-  place: Place,
-): Promise<(flags: string[], env: Record<string, string>) => Promise<string>> {
-  const [program, release] = [join(place.folder, "program"), join(place.folder, "release")];
-  const script = `#!/bin/sh\n[ "$2" = --daemonize ] || exec ${vlotExecutable()} "$@"\n`;
-  writeFileSync(program, script, { mode: 0o755 });
-  const flags = ["--release", "--target", `linux-${process.arch}`, "--program", program, "--level", "0"];
-  const command = [process.execPath, join(root, "build.ts"), ...flags, "--output", release];
-  expect(await Bun.spawn(command, { stdout: "ignore" }).exited).toBe(0);
-  return (options, env) =>
-    Bun.spawn(["sh", join(release, "install.sh"), "--from", release, ...options], {
-      env: { ...process.env, ROOT: join(place.folder, "a machine"), ...env },
-      stdout: "ignore",
-      stderr: "pipe",
-    }).stderr.text();
-}
-
-long(scenario)(
-  "install.sh names the variable or flag that is wrong, and what a second run does not apply",
-  async (place) => {
-    const install = await installer(place);
-    const [token, file] = [newToken(), join(place.folder, "token")];
-    writeFileSync(file, token.slice(0, -2));
-    for (const [flags, env, message] of [
-      [[], { VLOT_CLUSTER_TOKEN: token.slice(0, -2) }, /^vlot: VLOT_CLUSTER_TOKEN: .*mistyped/],
-      [[], { VLOT_REQUIREPASS: "a\nb" }, /^vlot: VLOT_REQUIREPASS: the value must have only one line/],
-      [["--cluster-token-file", file], {}, /^vlot: --cluster-token-file: .*mistyped/],
-      [["--maxmemroy", "1gb"], {}, /^vlot: unknown option 'maxmemroy'/],
-    ] as const)
-      expect(await install([...flags], env)).toMatch(message);
-    expect(existsSync(join(place.folder, "a machine"))).toBeFalse();
-
-    const flags = ["--bind", "127.0.0.1", "--maxmemory", "1gb"];
-    for (let run = 0; run < 2; run++) expect(await install(flags, { VLOT_REQUIREPASS: "one" })).toBe("");
-    const changed = [...flags.with(3, "2gb"), "--port", "7000"];
-    const errors = await install(changed, { VLOT_REQUIREPASS: "two", VLOT_CLUSTER_TOKEN: token });
-    expect(errors.match(/\S+(?= was not applied)/g)?.join(" ")).toBe(
-      "--maxmemory --port VLOT_CLUSTER_TOKEN VLOT_REQUIREPASS",
-    );
-    expect(readFileSync(join(place.folder, "a machine/etc/vlot/requirepass"), "utf8")).toBe("one\n");
-  },
-);
 
 long(scenario)(
   "vlot cli says how to reach a server without the token, and sends it nothing in clear",

@@ -18,7 +18,7 @@ import { importData } from "./cli/import/import.ts";
 import { isInBackground, releaseStarter, runInBackground } from "./cli/background.ts";
 import { shard } from "./cli/shard/shard-command.ts";
 import { updatePods, updatePodsCommand } from "./cli/pod-updater/update-pods.ts";
-import { recover } from "./cli/recover.ts";
+import { recover } from "./cli/recover/recover-command.ts";
 import { remove } from "./cli/remove/remove-command.ts";
 import { restart } from "./cli/restart/restart-command.ts";
 import { restore } from "./cli/backup/restore.ts";
@@ -116,7 +116,7 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     run: backup,
   },
   restore: {
-    usage: "restore FILE|URL --dir D [--at TIME]",
+    usage: "restore [FILE|URL] [--at TIME]",
     summary: "restore a cluster or some keys from a backup or an archive",
     run: restore,
   },
@@ -131,12 +131,12 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     run: shard,
   },
   log: {
-    usage: "log URL|DIR [--since TIME] [--key K]",
+    usage: "log [URL|DIR] [--since TIME] [--key K]",
     summary: "list the logged commands, to find an accident",
     run: log,
   },
   archive: {
-    usage: "archive list|verify|prune URL",
+    usage: "archive list|verify|prune [URL]",
     summary: "inspect, verify or prune a continuous archive",
     run: archive,
   },
@@ -146,7 +146,7 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     run: feed,
   },
   check: {
-    usage: "check DIRECTORY|BACKUP [--json]",
+    usage: "check [DIRECTORY|BACKUP] [--json]",
     summary: "verify the files of a stopped node, or a backup",
     run: check,
   },
@@ -161,8 +161,8 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     run: skip,
   },
   recover: {
-    usage: "recover --dir D --force-new-cluster",
-    summary: "restart from one node after losing the majority",
+    usage: "recover --force-new-cluster",
+    summary: "restart from one machine after losing the majority",
     run: recover,
   },
 };

@@ -4,13 +4,11 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Environment } from "../base/environment.ts";
-import { damagedExitStatus, foreignExitStatus, startExitStatus, usageError } from "../config/config-error.ts";
-import { formatAddress } from "../config/parse-value.ts";
+import { foreignExitStatus, startExitStatus } from "../config/config-error.ts";
 import { storedSnapshot } from "../node/snapshots/held-checkpoint.ts";
 import { StateLoader } from "../node/replica/state-loader.ts";
 import { isStoreUrl } from "../object-store/open-store.ts";
-import { type CheckedNode, checkDirectory, type CheckReport } from "../storage/check/check-directory.ts";
-import type { Finding, Severity } from "../storage/check/check-finding.ts";
+import { checkDirectory, type CheckReport } from "../storage/check/check-directory.ts";
 import { verifyChecksums } from "../storage/check/check-snapshots.ts";
 import { nodeName } from "../storage/data-directory.ts";
 import { DiskError } from "../storage/disk/disk.ts";
@@ -18,21 +16,23 @@ import { explainedMessage } from "../storage/disk/explanation.ts";
 import { permissionProblemIn } from "../storage/disk/permissions.ts";
 import { StorageError } from "../storage/errors.ts";
 import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";
+import { shardFolder, shardNumbersAmong } from "../storage/shard-folders.ts";
 import type { SnapshotReader } from "../storage/snapshots/snapshot-file.ts";
 import { endpointUsage, storeOptionsOf } from "./backup/backup-url.ts";
 import { backupReportText, checkBackup } from "./backup/check-backup.ts";
 import { shardFiles } from "./backup/shard-backups.ts";
-import { statusOfFindings } from "./failures.ts";
+import { reportText, statusOf, wholeReport } from "./check-report.ts";
 import { printUsage, subcommandFlags } from "./flags.ts";
+import { requiredInstallation } from "./installation.ts";
 import { Progress } from "./progress.ts";
-import { counted } from "./terminal.ts";
 import { keyText } from "../base/corrupt-value.ts";
 
-const usage = `Usage: vlot check <directory> [--json]
+const usage = `Usage: vlot check [DIRECTORY] [--json]
        vlot check FILE|FOLDER|URL|- [--json]
 
-Verifies the data directory of a stopped node: the snapshot, every log record, term and vote, identity and
-metadata files. Changes nothing. Also accepts one node's subdirectory (node, removed-<id>, diverged-<id>, ...).
+Verifies the data directory of a stopped node, by default the installed one, with all its shards: the snapshot, every log record,
+term and vote, identity and metadata files. Changes nothing.
+Also accepts one node's subdirectory (node, removed-<id>, diverged-<id>, ...).
 It loads the snapshot, or the checkpoint with all its values in the tier, and names the keys whose values are corrupt.
 
 Or verifies a backup by loading it: a snapshot, an RDB file, or the folder or tar archive of several shards, which together
@@ -51,10 +51,8 @@ Exit status:
 export async function check(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags } = subcommandFlags("check", args, ["json", "archive-endpoint", "help"], 1);
   if (flags.has("help")) return printUsage(usage);
-  const [directory] = words;
-  if (directory === undefined) {
-    throw usageError("vlot check takes a directory or a backup");
-  }
+  const directory =
+    words[0] ?? requiredInstallation(env, "vlot check takes a directory or a backup").directory;
   const json = flags.has("json");
   try {
     const isFile =
@@ -70,10 +68,15 @@ export async function check(args: readonly string[], env: Environment): Promise<
       console.log(json ? JSON.stringify(backup, null, 2) : backupReportText(backup));
       return backup.status;
     }
-    const status = statusOf(report);
-    console.log(json ? JSON.stringify({ status, ...report }, null, 2) : textOf(report));
-    const isUnchecked = report.findings.some(({ severity }) => severity === "unchecked");
-    const problem = isUnchecked ? permissionProblemIn(directory, nodeName) : null;
+    const shards = shardReports(report);
+    const whole = wholeReport(report, shards);
+    const status = statusOf(whole);
+    const described = { status, ...whole, ...(shards.length > 0 && { shards }) };
+    console.log(json ? JSON.stringify(described, null, 2) : reportText(report, shards));
+    const unchecked = [report, ...shards].find(({ findings }) =>
+      findings.some(({ severity }) => severity === "unchecked"),
+    );
+    const problem = unchecked === undefined ? null : permissionProblemIn(unchecked.path, nodeName, directory);
     if (problem !== null) console.error(`vlot check: ${problem}`);
     return status;
   } catch (error) {
@@ -81,6 +84,15 @@ export async function check(args: readonly string[], env: Environment): Promise<
     console.error(`vlot check: ${explainedMessage(error, directory)}`);
     return error instanceof StorageError ? foreignExitStatus : startExitStatus;
   }
+}
+
+/** Of the folders that `processes` has made. The first node needs none if it has the directory itself. */
+function shardReports({ path, node }: CheckReport): readonly CheckReport[] {
+  const disk = new ReadOnlyDisk();
+  return shardNumbersAmong(disk.list(path)).flatMap((number) => {
+    const report = checkDirectory(disk, shardFolder(path, number), loadAsNode);
+    return number === 1 && node !== null && report.node === null ? [] : report;
+  });
 }
 
 function isBackupFolder({ kind, path }: CheckReport): boolean {
@@ -100,89 +112,4 @@ function loadAsNode(reader: SnapshotReader): StorageError | null | void {
   if (lostKeys.length === 0) return null;
   const text = `${reader.path} has corrupt values; the keys are ${lostKeys.map(keyText).join(", ")}.`;
   return new StorageError("VALUES_CORRUPT", reader.path, text);
-}
-
-/** The exit status for what was found. */
-export function statusOf({ kind, findings }: CheckReport): number {
-  return kind === "nothing" ? startExitStatus : statusOfFindings(findings);
-}
-
-// ── For people ──────────────────────────────────────────────────────────────────────────────────────────────────────
-
-function textOf(report: CheckReport): string {
-  const { path, kind, node, founderPromise, findings } = report;
-  if (kind === "nothing")
-    return `${path}: no vlot data found. With --processes, check each shard-N directory.`;
-  const lines = [`${path}: ${kind === "node" ? "the files of a node" : "a data directory"}`];
-  if (node === null) lines.push("  no node: it belongs to no cluster");
-  else lines.push(...nodeLines(node).map((line) => `  ${line}`));
-  if (founderPromise !== "") lines.push(`  gave its bootstrap vote to ${founderPromise}`);
-  lines.push(...findings.map(findingLine), verdictOf(report));
-  return lines.join("\n");
-}
-
-function nodeLines({ identity, hardState, snapshot, log, membership }: CheckedNode): string[] {
-  const lines: string[] = [];
-  if (identity !== null) {
-    const { nodeId, clusterId, address } = identity;
-    lines.push(`node ${nodeId} of cluster ${clusterId}, at ${formatAddress(address)}`);
-    if (membership?.membership.members.some(({ id, isWitness }) => id === nodeId && isWitness))
-      lines.push("a witness: it has the end of the log, and no data");
-  }
-  if (hardState !== null) {
-    const { currentTerm, votedFor, securedIndex } = hardState;
-    const vote = votedFor === 0 ? "no vote" : `vote for node ${votedFor}`;
-    lines.push(`term ${currentTerm}, ${vote}; known to be committed up to index ${securedIndex}`);
-  }
-  if (snapshot !== null) {
-    const { point, sizeBytes } = snapshot;
-    lines.push(`snapshot: up to index ${point.index} of term ${point.term}, in ${sizeBytes} bytes`);
-  }
-  if (log !== null) {
-    const { entryCount, firstIndex, lastIndex, lastTerm, segmentCount, sizeBytes } = log;
-    const entries =
-      entryCount === 0
-        ? "no entries"
-        : `${counted(entryCount, "entry", "entries")}, ${firstIndex} to ${lastIndex}, the last of term ${lastTerm}`;
-    lines.push(`log: ${entries}, in ${counted(segmentCount, "segment", "segments")} of ${sizeBytes} bytes`);
-  }
-  if (membership !== null) {
-    const members = membership.membership.members.map(({ id, host, isWitness, port, voting }) => {
-      const notes = [...(isWitness ? ["witness"] : []), ...(voting ? [] : ["not voting"])];
-      return `${id} at ${formatAddress({ host, port })}${notes.length === 0 ? "" : ` (${notes.join(", ")})`}`;
-    });
-    const since = membership.index === 0 ? "since bootstrap" : `since index ${membership.index}`;
-    lines.push(`members, ${since}: ${members.length === 0 ? "none" : members.join(", ")}`);
-  }
-  return lines;
-}
-
-function findingLine({ severity, path, offset, text }: Finding): string {
-  // The messages of errors name their places themselves.
-  if (text.includes(path)) return `${severity}: ${text}`;
-  return `${severity}: ${path}${offset === null ? "" : ` at offset ${offset}`}: ${text}`;
-}
-
-function verdictOf(report: CheckReport): string {
-  const count = (severity: Severity): number =>
-    report.findings.filter((finding) => finding.severity === severity).length;
-  const repairs = count("repair");
-  switch (statusOf(report)) {
-    case damagedExitStatus:
-      if (count("damage") === 1 && report.findings.some(({ code }) => code === "VALUES_CORRUPT"))
-        return "DAMAGED (1 finding): the other keys are intact. Start the node, and delete, overwrite or restore the corrupt keys unless it repairs them.";
-      if (
-        report.node !== null &&
-        count("damage") === 1 &&
-        report.findings.some(({ code }) => code === "VALUE_UNDECODABLE")
-      )
-        return "DAMAGED (1 finding): keep these files, as the other nodes may have the same value. Start the node: it halts, and vlot doctor shows how to continue.";
-      return `DAMAGED (${counted(count("damage"), "finding", "findings")}): do not start a node on these corrupt files.`;
-    case foreignExitStatus:
-      return "NOT USABLE HERE: some files belong to another node or were written by a newer version; nothing else is wrong.";
-    case startExitStatus:
-      return `UNKNOWN: ${counted(count("unchecked"), "file", "files")} could not be read; run vlot check as the server's user.`;
-    default:
-      return repairs === 0 ? "SOUND." : `SOUND: the next start fixes what is marked "repair" (${repairs}).`;
-  }
 }

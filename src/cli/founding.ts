@@ -1,16 +1,11 @@
 // What `restore`, `import` and `recover` have in common: they make a data directory whose node has founded a cluster, with
-// data in it. The next `vlot --dir` serves it. The node's options are given as to the server itself.
+// data in it. The next `vlot --dir` serves it.
 
-import { resolve } from "node:path";
-import type { Environment } from "../base/environment.ts";
 import { randomHex } from "../base/random.ts";
 import { ConfigError, foreignExitStatus, usageError } from "../config/config-error.ts";
 import type { Config } from "../config/config.ts";
-import { splitCommandLine } from "../config/flags.ts";
-import { parseArguments } from "../config/load.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import { startFiles } from "../config/start-files.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { keepSlots } from "../shard-entries/shard-entries.ts";
 import { keyspaceChunks } from "../keyspace/snapshots/snapshot.ts";
@@ -30,79 +25,100 @@ import type { ChainPoint } from "../storage/log/record.ts";
 import { replacementNotePath } from "../storage/notes/replacement-note.ts";
 import { rootOwnershipWarning } from "../storage/disk/permissions.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
+import { finishStagedShards, replaceShards, shardFolder } from "../storage/shard-folders.ts";
+import type { ClusterData } from "./backup/merged-data.ts";
+import { connectedShards } from "./bootstrap-shards.ts";
+import { ownerKeeper } from "./directory-owner.ts";
 import { withDirectoryFailuresTold } from "./failures.ts";
-import { subcommandFlags } from "./flags.ts";
+import type { Destination } from "./founding-arguments.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "./bootstrap-level.ts";
 import { YoungGarbage } from "./import/young-garbage.ts";
-import { useTierOf } from "./subcommand-tier.ts";
 import { counted } from "./terminal.ts";
 
-export interface FoundingArguments {
-  readonly words: readonly string[];
-  /** The subcommand's own. */
-  readonly flags: ReadonlyMap<string, string>;
-  /** Of the node, from all other flags and the environment. */
-  readonly config: Config;
-}
-
-/** Splits a command line into the subcommand's own switches, named in `own`, and the options of a node. Throws ConfigError. */
-export function foundingArguments(
-  name: string,
-  args: readonly string[],
-  env: Environment,
-  own: readonly string[],
-): FoundingArguments {
-  const { words, flags } = splitCommandLine(args);
-  const isOwn = (flag: string): boolean => flag === "help" || own.includes(flag);
-  const lineOf = (wanted: boolean): string[] =>
-    flags
-      .filter((flag) => isOwn(flag.name) === wanted)
-      .flatMap(({ name: flag, values }) =>
-        values.length === 1 && !wanted ? [`--${flag}=${values[0]}`] : [`--${flag}`, ...values],
-      );
-  const mine = subcommandFlags(name, [...words, ...lineOf(true)], [...own, "help"], 1);
-  const invocation = parseArguments(lineOf(false), { env, files: startFiles, subcommands: [] });
-  if (invocation.kind !== "serve") throw usageError(`unexpected flag for vlot ${name}`);
-  for (const warning of invocation.warnings) console.error(`vlot ${name}: ${warning}`);
-  useTierOf(invocation.config);
-  return { ...mine, config: invocation.config };
-}
-
-/** The directory of the node, which has to be named: the one in which a subcommand happens to be run is none. */
-export function namedDirectory(name: string, config: Config): string {
-  if (config.origin("dir").kind === "default")
-    throw usageError(`vlot ${name} needs --dir, the node's data directory`);
-  return resolve(config.get("dir"));
-}
-
-/** As `withDirectoryFailuresTold`, and warns if `work` has left files that the directory's user cannot open. Also a failure leaves the lock file. */
+/**
+ * As `withDirectoryFailuresTold`, and gives the files to the directory's owner, also after a failure. If an earlier run was interrupted after it
+ * had written all shards, that one is completed in place of `work`.
+ */
 export async function inDataDirectory(
   name: string,
-  path: string | null,
+  destination: Destination,
   work: () => Promise<number>,
 ): Promise<number> {
-  const status = await withDirectoryFailuresTold(name, path, work);
-  const warning = path === null ? null : rootOwnershipWarning(path, [lockName, nodeName]);
-  if (warning !== null) console.error(`vlot ${name}: WARNING: ${warning}`);
-  return status;
+  const { path } = destination;
+  const keepOwner = ownerKeeper(destination);
+  process.on("exit", keepOwner);
+  try {
+    return await withDirectoryFailuresTold(name, path, () => {
+      if (!finishStagedShards(new SystemDisk(), path)) return work();
+      console.log(
+        `An interrupted run had already written a new cluster. It is now complete in ${path}, with the data of that run, and can be started.`,
+      );
+      return Promise.resolve(0);
+    });
+  } finally {
+    process.removeListener("exit", keepOwner);
+    keepOwner();
+    const warning = rootOwnershipWarning(path, [lockName, nodeName]);
+    if (warning !== null) console.error(`vlot ${name}: WARNING: ${warning}`);
+  }
 }
 
 /**
- * Takes a directory without a node for itself. Throws ConfigError when it has one, StorageError when there are data around it and
- * `config` does not say that this is meant so; else as DataDirectory.
+ * Takes a directory without a node for itself, and unless `isOneShard` the folders of the further `processes`. Throws ConfigError when one has a
+ * node, StorageError when there are data around it and the options do not say that this is meant so; else as DataDirectory.
  */
-export function openVacant(path: string, config: Config): DataDirectory {
+export function openVacant({ path, config }: Destination, isOneShard: boolean): readonly DataDirectory[] {
   const disk = new SystemDisk();
-  const names = disk.list(path);
+  const count = isOneShard ? 1 : config.get("processes");
+  const folders = count === 1 ? [] : Array.from({ length: count }, (_, at) => shardFolder(path, at + 1));
   const note = replacementNotePath(path).slice(path.length + 1);
-  const isTaken = names.some((name) => name === nodeName || name === note || succeededId(name) !== null);
-  if (isTaken) {
-    const text = `${path} already contains a node; nothing has been changed. Name an empty directory.`;
+  const taken = [path, ...folders].find((each) =>
+    disk.list(each).some((name) => name === nodeName || name === note || succeededId(name) !== null),
+  );
+  if (taken !== undefined) {
+    const text = `${taken} already contains a node; nothing has been changed. Name an empty directory.`;
     throw new ConfigError("CONFLICT", text, foreignExitStatus);
   }
   const misplaced = placeProblem({ config, disk, directory: path });
   if (misplaced !== null) throw misplaced;
-  return DataDirectory.open({ disk, path, segmentSizeBytes: segmentSizeOf(config) });
+  return openDirectories([path, ...folders.slice(1)], config);
+}
+
+/** Throws as DataDirectory. */
+export function openDirectories(paths: readonly string[], config: Config): readonly DataDirectory[] {
+  return paths.map((path) =>
+    DataDirectory.open({ disk: new SystemDisk(), path, segmentSizeBytes: segmentSizeOf(config) }),
+  );
+}
+
+/** The first nodes of a new cluster's shards, at the ports from that of `first` on. */
+export function foundersAt(first: Address, count: number, config: Config): readonly Identity[] {
+  return Array.from({ length: count }, (_, at) => founderAt({ ...first, port: first.port + at }, config));
+}
+
+/** Writes a new node into each of `directories`, all or none, and closes them. An old node is kept as `recovered-<id>`. */
+export function writeNodes(
+  { path, config }: Destination,
+  directories: readonly DataDirectory[],
+  founders: readonly Identity[],
+  data: ClusterData,
+): void {
+  const level = checkedBootstrapLevel(config);
+  const states = connectedShards(data, founders, config).map((keyspace) =>
+    stateOf(keyspace, data.point, level),
+  );
+  const create = (directory: DataDirectory, at: number): unknown =>
+    directory.files === null
+      ? directory.create(founders[at]!, level, states[at]!)
+      : directory.supersede(founders[at]!, level, states[at]!);
+  if (directories.length === 1) create(directories[0]!, 0);
+  else
+    replaceShards(
+      { disk: new SystemDisk(), path, segmentSizeBytes: segmentSizeOf(config) },
+      directories,
+      create,
+    );
+  for (const directory of directories) directory.close();
 }
 
 /** A new cluster's first node, reached at `address`. */
@@ -131,34 +147,34 @@ export function stateOf(keyspace: Keyspace, point: ChainPoint, level: number): F
   return { point, chunks: new YoungGarbage().withChunks(keyspaceChunks(keyspace)) };
 }
 
-/** Data that a cluster begins with. */
-export interface FoundingData {
-  readonly keyspace: Keyspace;
-  readonly point: ChainPoint;
+export interface FoundingData extends ClusterData {
   /** Those of the slots that it is to own, with their keys and no others; null for all. */
   readonly slots: readonly SlotRange[] | null;
 }
 
 /** Founds the cluster and says how to go on. */
 export function found(
-  directory: DataDirectory,
-  config: Config,
-  { keyspace, point, slots }: FoundingData,
+  destination: Destination,
+  directories: readonly DataDirectory[],
+  data: FoundingData,
 ): void {
-  const identity = founderAt(founderAddress(config), config);
+  const { config, installation, path } = destination;
+  const { keyspace, slots } = data;
+  const founders = foundersAt(founderAddress(config), directories.length, config);
+  const identity = founders[0]!;
   if (slots !== null) {
     const shard = Shard.bootstrap(identity.clusterId, slots);
     keepSlots(keyspace, shard);
     warnOfSeparatedKeys(keyspace, shard);
   }
-  const level = checkedBootstrapLevel(config);
-  directory.create(identity, level, stateOf(keyspace, point, level));
-  directory.close();
+  writeNodes(destination, directories, founders, data);
   console.log(
     `Bootstrapped cluster ${identity.clusterId}, with node ${identity.nodeId} at ${formatAddress(identity.address)}.`,
   );
   console.log(
-    `Start it, with your usual addresses, passwords and certificates: vlot --dir ${directory.path} ${startFlags(config)}`,
+    installation !== null
+      ? "Start it: systemctl start vlot"
+      : `Start it, with your usual addresses, passwords and certificates: vlot --dir ${path} ${startFlags(config)}`,
   );
   console.log("Join other nodes to it with empty directories.");
   if (slots !== null)
@@ -189,6 +205,7 @@ function startFlags(config: Config): string {
     `--port ${isPortOfAddr ? addr.port : config.get("port")}`,
     ...(tlsPort === 0 ? [] : [`--tls-port ${tlsPort}`]),
     ...(addr === null ? [] : [`--addr ${formatAddress(addr)}`]),
+    ...(config.get("processes") === 1 ? [] : [`--processes ${config.get("processes")}`]),
     ...(tierBytes === 0 ? [] : [`--tier-memory ${tierBytes}`]),
   ].join(" ");
 }
@@ -201,6 +218,15 @@ export function slotsOfShare(share: string | undefined): readonly SlotRange[] | 
     throw usageError("--shard takes a value such as 2/3: the second of three shards");
   const startOf = (shard: number): number => Math.round((shard * slotCount) / count);
   return [{ first: startOf(number - 1), last: startOf(number) - 1 }];
+}
+
+/** As `1 key`, for all shards. */
+export function keyCountText({ keyspace, further = [] }: ClusterData): string {
+  return counted(
+    further.reduce((sum, shard) => sum + sizeOf(shard.keyspace), sizeOf(keyspace)),
+    "key",
+    "keys",
+  );
 }
 
 /** Count of keys in all databases. */

@@ -88,8 +88,9 @@ export function requiredInstallation(env: Environment, misuse: string, overrides
 }
 
 /** Whether `path` is the installation's directory, by any of its names. */
-export function isInstalledDirectory({ directory }: Installation, path: string): boolean {
-  const [one, other] = [directory, path].map(
+export function isInstalledDirectory(installation: Installation | null, path: string): boolean {
+  if (installation === null) return false;
+  const [one, other] = [installation.directory, path].map(
     (each) => orNull(() => realpathSync(each), Error) ?? resolve(each),
   );
   return one === other;

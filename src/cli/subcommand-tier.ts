@@ -23,10 +23,9 @@ export function useDefaultTier(name: string, env: Environment): void {
 }
 
 /** For a subcommand that takes a node's options. The files are in its `dir`, if that is given. */
-export function useTierOf(config: Config): void {
+export function useTierOf(config: Config, directory: string = resolve(config.get("dir"))): void {
   const hasDirectory = config.origin("dir").kind !== "default";
-  if (runningName !== null)
-    useTier(config.get("tier-memory"), hasDirectory ? resolve(config.get("dir")) : tmpdir());
+  if (runningName !== null) useTier(config.get("tier-memory"), hasDirectory ? directory : tmpdir());
 }
 
 function useTier(wantedBytes: number, path: string): void {

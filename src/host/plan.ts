@@ -1,7 +1,7 @@
 // Derives the command line of each node from the command line with `processes`. The nodes differ in their ports and directories. The log file,
 // the pidfile and the unix socket exist only once on a machine.
 
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { ConfigError, foreignExitStatus, usageError } from "../config/config-error.ts";
 import type { Config } from "../config/config.ts";
 import { type Flag, splitCommandLine } from "../config/flags.ts";
@@ -12,6 +12,7 @@ import { nodeName } from "../storage/data-directory.ts";
 import { type Disk, DiskError } from "../storage/disk/disk.ts";
 import { replacementNotePath } from "../storage/notes/replacement-note.ts";
 import { formerMemberIn } from "../storage/set-aside.ts";
+import { interruptedText, shardFolder, stagedName } from "../storage/shard-folders.ts";
 import { hostedWords } from "./host-link.ts";
 
 export interface PlannedNode {
@@ -46,7 +47,7 @@ export function needsHost(config: Config, disk: Disk): boolean {
   try {
     shardFoldersIn(disk, root, 1);
     if (hasNode(disk, root)) return false;
-    return disk.list(root).includes(markName(1)) || hasNode(disk, folderOf(root, 1));
+    return disk.list(root).includes(markName(1)) || hasNode(disk, shardFolder(root, 1));
   } catch (error) {
     // The node reports a directory that it cannot read.
     if (error instanceof DiskError) return false;
@@ -135,26 +136,28 @@ interface NodeDirectory {
 function nodeDirectories(config: Config, count: number, disk: Disk): readonly NodeDirectory[] {
   const root = resolve(config.get("dir"));
   const folders = shardFoldersIn(disk, root, count);
-  const wasTaken = formerMemberIn(disk, root) !== null && !wasUsed(disk, folderOf(root, 1));
+  const wasTaken = formerMemberIn(disk, root) !== null && !wasUsed(disk, shardFolder(root, 1));
   const isTaken = hasNode(disk, root) || wasTaken;
   const misplaced = isTaken || folders.length > 0 ? null : placeProblem({ config, disk, directory: root });
   if (misplaced !== null) throw misplaced;
   return Array.from({ length: count }, (_, at) => ({
-    path: isTaken && at === 0 ? root : folderOf(root, at + 1),
+    path: isTaken && at === 0 ? root : shardFolder(root, at + 1),
     isBesideData: isTaken,
   }));
 }
 
-/** The numbers of the folders. Throws ConfigError if one beyond `count` has data. */
+/** The numbers of the folders. Throws ConfigError if one beyond `count` has data, or if they are being replaced. */
 function shardFoldersIn(disk: Disk, root: string, count: number): readonly string[] {
+  if (disk.list(root).includes(stagedName))
+    throw new ConfigError("CONFLICT", `in ${root}, ${interruptedText}`, foreignExitStatus);
   const folders = disk.list(root).flatMap((name) => /^shard-(\d+)$/.exec(name)?.[1] ?? []);
   const surplus = folders
     .map(Number)
-    .filter((number) => number > count && hasNode(disk, folderOf(root, number)));
+    .filter((number) => number > count && hasNode(disk, shardFolder(root, number)));
   if (surplus.length > 0)
     throw new ConfigError(
       "CONFLICT",
-      `${folderOf(root, Math.max(...surplus))} has data of a shard that processes ${count} would leave without this node. ` +
+      `${shardFolder(root, Math.max(...surplus))} has data of a shard that processes ${count} would leave without this node. ` +
         `Start with processes ${Math.max(...surplus)}; to run fewer, remove that shard with vlot shard remove first`,
       foreignExitStatus,
     );
@@ -174,10 +177,6 @@ export function rootOf(directory: string): string {
 /** Whether a host has given `directory` to its first node, whose ports are those of the options. */
 export function isFirstNode(directory: string): boolean {
   return rootOf(directory) === directory || basename(directory) === "shard-1";
-}
-
-function folderOf(root: string, number: number): string {
-  return join(root, `shard-${number}`);
 }
 
 /** Whether the directory has a node, or has had one that has left its shard. */

@@ -280,6 +280,19 @@ export class DataDirectory {
     return { files: completed(this.#openNode()), keptAt };
   }
 
+  /**
+   * Moves the complete node at `path` here, durably, and does not open it. The node that was here is kept as `recovered-<id>`. After a crash
+   * there may be neither: see shard-folders.ts.
+   */
+  adopt(path: string): void {
+    const { disk } = this.#options;
+    const before = this.#files?.identity;
+    this.#closeNode();
+    if (before !== undefined) this.#putAside("recovered", before.nodeId);
+    disk.rename(path, this.#nodePath);
+    disk.syncDirectory(this.path);
+  }
+
   /** Puts a successor in its place, if there is one; where the files of the node before are, if that was done now. */
   #finishSuccession(): string | null {
     const { disk } = this.#options;

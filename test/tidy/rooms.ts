@@ -332,6 +332,7 @@ export const innerRooms: Readonly<Record<string, readonly string[]>> = {
     "owner.ts",
     "data-directory.ts",
     "set-aside.ts",
+    "shard-folders.ts",
   ],
   "peer/heartbeats": ["connection.ts", "hello.ts"],
   "peer/sockets": ["connection.ts"],

@@ -18,22 +18,23 @@ import { megabytes, Progress } from "../progress.ts";
 import { counted, isConfirmed, printable } from "../terminal.ts";
 import type { ArchivedCluster, ArchivedHistory } from "./archived-history.ts";
 import { isMissing } from "./history.ts";
-import { archiveFlags, archiveUsage, clustersIn, selectionFlags, settingsOf } from "./history-source.ts";
+import { archiveUsage, clustersIn, selectionFlags } from "./history-source.ts";
+import { archiveFlags, installedSource, type NamedSource, namedSource } from "./named-source.ts";
 import { replayContext } from "./replay-context.ts";
 import { chainText, positionText, timeText } from "./restore-plan.ts";
 import { absentShards, verify } from "./verify.ts";
 
-const usage = `Usage: vlot archive list URL [--json]
-       vlot archive verify URL [--deep] [--quiet]
-       vlot archive prune URL [--archive-retention 7d] [--dry-run] [--yes]
+const usage = `Usage: vlot archive list [URL] [--json]
+       vlot archive verify [URL] [--deep] [--quiet]
+       vlot archive prune [URL] [--archive-retention 7d] [--dry-run] [--yes]
 
-URL is the archive-url of a cluster: s3://bucket/prefix or file:///path.
+URL is the archive-url of a cluster: s3://bucket/prefix or file:///path. The default is that of the installed node.
 
 list     shows which times can be restored, for each cluster and shard
 verify   downloads every object, and checks its checksum and the chain of log entries. --deep also replays the log,
          and compares the digest with that of each snapshot. Exit status 4 means a corrupt or missing object
-prune    deletes what no restore within the retention period needs (default 7 days), after a confirmation. The newest
-         snapshot and the log after it are kept. A running cluster does this by itself
+prune    deletes what no restore within the retention period needs (the installed one, or 7 days), after a confirmation.
+         The newest snapshot and the log after it are kept. A running cluster does this by itself
 
 ${archiveUsage}`;
 
@@ -42,7 +43,7 @@ interface Action {
   readonly run: (
     clusters: readonly ArchivedCluster[],
     flags: ReadonlyMap<string, string>,
-    env: Environment,
+    source: NamedSource,
   ) => Promise<number>;
 }
 
@@ -57,19 +58,16 @@ export async function archive(args: readonly string[], env: Environment): Promis
   if (args.includes("--help") || args.at(-1) === "-h") return printUsage(usage);
   const [name = "", ...rest] = args;
   const action = actions.get(name);
-  const misuse = usageError("vlot archive takes list, verify or prune, and a URL; see --help");
-  if (action === undefined) throw misuse;
+  const misuse = "vlot archive takes list, verify or prune, and a URL; see --help";
+  if (action === undefined) throw usageError(misuse);
   const { words, flags } = subcommandFlags(
     `archive ${name}`,
     rest,
     [...action.flags, ...selectionFlags, ...archiveFlags],
     1,
   );
-  const [url] = words;
-  if (url === undefined) throw misuse;
-  return withFailuresTold("archive", async () =>
-    action.run(await clustersIn(settingsOf(url, flags, env), flags), flags, env),
-  );
+  const source = namedSource(words[0] ?? installedSource(env, misuse, "archive"), flags, env);
+  return withFailuresTold("archive", async () => action.run(await clustersIn(source, flags), flags, source));
 }
 
 function list(clusters: readonly ArchivedCluster[], flags: ReadonlyMap<string, string>): Promise<number> {
@@ -200,12 +198,12 @@ function newestMsOf({ catalog }: ArchivedHistory): number {
 async function prune(
   clusters: readonly ArchivedCluster[],
   flags: ReadonlyMap<string, string>,
-  env: Environment,
+  { env, installation }: NamedSource,
 ): Promise<number> {
   const text = flags.get("archive-retention") ?? env["VLOT_ARCHIVE_RETENTION"];
   const seconds =
     text === undefined
-      ? new Config().get("archive-retention")
+      ? (installation?.config ?? new Config()).get("archive-retention")
       : secondsFlag("archive-retention", text, 0, intMax);
   const sinceMs = seconds === 0 ? -Infinity : systemClock.wallMs() - 1000 * seconds;
   const expired: [ArchivedHistory, readonly string[]][] = [];

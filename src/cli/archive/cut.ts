@@ -12,7 +12,8 @@ import { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ReplayedState } from "../../node/snapshots/stored-state.ts";
 import { emptyMembership } from "../../raft/types.ts";
 import { Shard } from "../../shard-state/shard.ts";
-import type { SlotRange } from "../../shard-state/slots.ts";
+import { formatSlots, type SlotRange } from "../../shard-state/slots.ts";
+import { isReservation } from "../../shard-state/transactions.ts";
 import { type ChainPoint, chainStart } from "../../storage/log/record.ts";
 import type { History } from "./history.ts";
 import { finishCommitted, type LostPart, lostParts } from "./open-transactions.ts";
@@ -37,6 +38,9 @@ export interface Cut {
   readonly ends: ReadonlyMap<History, CutEnd>;
   /** Also those of shards that were declared lost. */
   readonly lostParts: readonly LostPart[];
+  /** In a recovery, which throws for neither: the slots whose keys are in no history, and what is incomplete between the histories. */
+  readonly lostSlots: readonly SlotRange[];
+  readonly faults: readonly string[];
 }
 
 /** At most this many inconsistencies are printed. */
@@ -59,17 +63,20 @@ export function* cutOf(
     ({ part: { history, point } }) =>
       plans.get(history)!.end ?? { last: point.index, stampMs: point.stampMs },
   );
-  if (mode === "whole") yield* cuts.cutBack();
+  if (mode === "whole" || mode === "recovery") yield* cuts.cutBack();
   const claims = new SlotClaims();
   for (const { part, shard } of cuts.all) claims.add(part, shard);
   const parts = cuts.all.map(({ part }) => part);
   const files = cuts.all.map(({ file }) => file);
   yield* searchEarlier(context, claims, parts);
-  const newestMs = Math.max(...available.map(({ stampMs }) => stampMs));
+  const givenUp = mode === "recovery" ? claims.giveUpLost(parts) : { all: [], inTransit: [] };
+  // A recovery takes a slot from its former owner, however old that state is.
+  const newestMs = mode === "recovery" ? 0 : Math.max(...available.map(({ stampMs }) => stampMs));
   for (const warning of claims.check(histories, parts, target, newestMs)) context.warn(warning);
   const lost = lostParts(cuts);
   if (mode === "whole") checkWhole(context, cuts, lost);
   else if (mode === "unchecked") for (const fault of faultsOf(cuts, lost)) context.warn(fault);
+  const faults = mode === "recovery" ? recoveryFaults(context, cuts, givenUp) : [];
   finishCommitted(context, cuts.all);
   for (const { history, index } of claims.releases) {
     files.push(
@@ -81,7 +88,7 @@ export function* cutOf(
     );
     context.discarded();
   }
-  const untaken = claims.untaken(parts);
+  const untaken = [...claims.untaken(parts), ...givenUp.all];
   if (untaken.length > 0) files.push(writeFile(context, emptyState(untaken), files.length));
   const ends = new Map(
     cuts.all.map(({ part: { history, point }, stop }, at) => [
@@ -89,17 +96,53 @@ export function* cutOf(
       { point, available: available[at]!, stop },
     ]),
   );
-  return { files, ends, lostParts: lost };
+  return { files, ends, lostParts: lost, lostSlots: givenUp.all, faults };
 }
 
 /** What is left after cutting back is in a snapshot that no older one can replace. Throws ArchiveError for what is certain, and warns of the rest. */
-function checkWhole({ warn }: ReplayContext, cuts: ShardCuts, lost: readonly LostPart[]): void {
+function checkWhole(context: ReplayContext, cuts: ShardCuts, lost: readonly LostPart[]): void {
   const [fault] = faultsOf(cuts, lost);
   if (fault !== undefined)
     throw new ArchiveError(
       "NOT_ARCHIVED",
       `this source has no consistent state near that time: ${fault}. Choose an earlier time with --at, or accept that with --allow-partial`,
     );
+  warnOfUnchecked(context, cuts);
+}
+
+/** A directory has only one snapshot. If no other shard knows a transaction that is committed in it, the shorter history lacks its part. */
+function recoveryFaults(
+  context: ReplayContext,
+  cuts: ShardCuts,
+  lost: ReturnType<SlotClaims["giveUpLost"]>,
+): readonly string[] {
+  warnOfUnchecked(context, cuts);
+  const faults = [...faultsOf(cuts, lostParts(cuts))];
+  if (lost.inTransit.length > 0)
+    faults.push(`slots ${formatSlots(lost.inTransit)} have left one shard, and have not reached the other`);
+  // The transactions may have been with a lost shard.
+  if (lost.all.length > 0) return faults;
+  for (const { shard, uncheckedUntilMs } of cuts.all) {
+    const { ended } = shard.transactions;
+    const [shorter] = cuts.shorterThan(shard, uncheckedUntilMs);
+    const isUnknown = (id: string): boolean =>
+      ended.get(id) === true &&
+      !isReservation(id) &&
+      cuts.all.every(
+        (other) =>
+          other.shard === shard ||
+          cuts.lacks({ kind: "prepare", id, shardId: other.shard.id, latestMs: Infinity }),
+      );
+    const id = shorter === undefined ? undefined : ended.keys().find(isUnknown);
+    if (id !== undefined)
+      faults.push(
+        `the snapshot of shard ${shard.id} has cross-shard transaction ${id}, which no other shard has received`,
+      );
+  }
+  return faults;
+}
+
+function warnOfUnchecked({ warn }: ReplayContext, cuts: ShardCuts): void {
   for (const { shard, uncheckedUntilMs } of cuts.all)
     for (const shorter of cuts.shorterThan(shard, uncheckedUntilMs))
       warn(

@@ -2,6 +2,7 @@
 // the directory is changed.
 
 import { noKey } from "../../archive/envelope.ts";
+import { orNull } from "../../base/or-null.ts";
 import { completed } from "../../base/slices.ts";
 import { join } from "node:path";
 import { ArchiveError } from "../../archive/archive-error.ts";
@@ -16,8 +17,9 @@ import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { type ChainPoint, chainStart } from "../../storage/log/record.ts";
 import { openSegment, segmentFilesIn } from "../../storage/log/segment-files.ts";
 import { storedEntries } from "../../storage/log/stored-entries.ts";
+import { readIdentity } from "../../storage/notes/identity.ts";
 import type { Owner } from "../../storage/owner.ts";
-import { statusOf } from "../check.ts";
+import { statusOf } from "../check-report.ts";
 import type { History } from "./history.ts";
 
 const disk = new ReadOnlyDisk();
@@ -29,6 +31,15 @@ export function nodeDirectoriesIn(path: string): readonly string[] {
     const names = disk.list(folder);
     return names.includes(nodeName) || names.includes("identity");
   });
+}
+
+/** The shards of the nodes in `path`, which may be running; none if they cannot be read. */
+export function shardIdsIn(path: string): readonly string[] {
+  const identities = orNull(
+    () => nodeDirectoriesIn(path).map((folder) => readIdentity(disk, join(folder, nodeName))),
+    Error,
+  );
+  return identities?.map(({ clusterId }) => folderName(clusterId)) ?? [];
 }
 
 /** See `History`. */
@@ -43,8 +54,8 @@ export class DirectoryHistory implements History {
   /** By the index of its first entry, what each segment follows. */
   readonly #before = new Map<LogIndex, ChainPoint>();
 
-  /** Verifies all files. Throws ArchiveError if they are corrupt, and StorageError if a server uses them. */
-  constructor(path: string) {
+  /** Verifies all files. The history ends at `toIndex` at the latest. Throws ArchiveError if they are corrupt, and StorageError if a server uses them. */
+  constructor(path: string, toIndex: LogIndex = Infinity) {
     const report = checkDirectory(disk, path);
     const { node } = report;
     if (statusOf(report) !== 0 || node === null || node.identity === null)
@@ -57,7 +68,7 @@ export class DirectoryHistory implements History {
     this.#owner = { clusterId: identity.clusterId, nodeId: identity.nodeId };
     this.shardId = folderName(identity.clusterId);
     this.where = path;
-    const logs = snapshot?.isInstalling === true ? [] : this.#segments();
+    const logs = snapshot?.isInstalling === true ? [] : this.#segments(toIndex);
     const starts = [
       ...(logs[0]?.first === 1 ? [snapshotAt(chainStart, 0)] : []),
       ...(snapshot === null ? [] : [snapshotAt(snapshot.point, snapshot.sizeBytes)]),
@@ -85,8 +96,8 @@ export class DirectoryHistory implements History {
     return `the log segment from entry ${first} in ${this.where}`;
   }
 
-  #segments(): LogObject[] {
-    const lastIndex = this.#node.log?.lastIndex ?? 0;
+  #segments(toIndex: LogIndex): LogObject[] {
+    const lastIndex = Math.min(toIndex, this.#node.log?.lastIndex ?? 0);
     const files = segmentFilesIn(disk, this.#logDirectory, null).kept.filter(
       ({ firstIndex }) => firstIndex <= lastIndex,
     );

@@ -1,7 +1,7 @@
 // From a URL or a directory on the command line to the histories of the shards that it means.
 
-import { statSync } from "node:fs";
-import { resolve } from "node:path";
+import { existsSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Position } from "../../archive/catalog.ts";
 import { type ArchiveSettings, openArchive } from "../../archive/open-archive.ts";
@@ -9,15 +9,16 @@ import { promiseOf } from "../../archive/task-promises.ts";
 import { usageError } from "../../config/config-error.ts";
 import { fillRandom } from "../../platform/system-random.ts";
 import { isStoreUrl } from "../../object-store/open-store.ts";
+import { interruptedText, stagedName } from "../../storage/shard-folders.ts";
 import { type ArchivedCluster, archivedClusters } from "./archived-history.ts";
-import { DirectoryHistory, nodeDirectoriesIn } from "./directory-history.ts";
+import { DirectoryHistory, nodeDirectoriesIn, shardIdsIn } from "./directory-history.ts";
 import type { History } from "./history.ts";
+import type { NamedSource } from "./named-source.ts";
 import { isWithin, type Target, timeText } from "./restore-plan.ts";
 
 type Flags = ReadonlyMap<string, string>;
 
-/** The flags that say how to read an archive, and which part of it. */
-export const archiveFlags = ["archive-endpoint", "archive-key-file"] as const;
+/** The flags that say which part of an archive to read. */
 export const selectionFlags = ["cluster", "from-shard"] as const;
 
 export const archiveUsage = `  --cluster ID            which cluster, if the archive has several; the start of its id is enough
@@ -25,17 +26,7 @@ export const archiveUsage = `  --cluster ID            which cluster, if the arc
   --archive-endpoint URL  address of an S3-compatible store other than AWS; or set VLOT_ARCHIVE_ENDPOINT
   --archive-key-file F    the keys of an encrypted archive; or set VLOT_ARCHIVE_KEY_FILE
 
-S3 credentials come from the usual AWS variables and files.`;
-
-/** From `archiveFlags` and the environment. */
-export function settingsOf(source: string, flags: Flags, env: ArchiveSettings["env"]): ArchiveSettings {
-  return {
-    url: source,
-    endpoint: flags.get("archive-endpoint") ?? env["VLOT_ARCHIVE_ENDPOINT"] ?? "",
-    keyFile: flags.get("archive-key-file") ?? env["VLOT_ARCHIVE_KEY_FILE"] ?? "",
-    env,
-  };
-}
+S3 credentials come from the usual AWS variables and files. For the archive of the installed node, its settings are used.`;
 
 /** The clusters in the archive at `settings.url`, a URL or a path, narrowed by `selectionFlags`; at least one. `sought` is for the message if there is none. Throws ArchiveError or StoreError. */
 export async function clustersIn(
@@ -65,7 +56,7 @@ export async function clustersIn(
 
 /** The shards of one cluster, from an archive or the directory of a stopped node. Throws ConfigError if several clusters have `target`. */
 export async function historiesIn(
-  settings: ArchiveSettings,
+  settings: NamedSource,
   flags: Flags,
   target: Target,
   sought = "archive",
@@ -74,6 +65,8 @@ export async function historiesIn(
   const isDirectory =
     !isStoreUrl(settings.url) && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
   const nodes = isDirectory ? nodeDirectoriesIn(path) : [];
+  if (nodes.length > 0 && existsSync(join(path, stagedName)))
+    throw new ArchiveError("NOT_ARCHIVED", `in ${path}, ${interruptedText}`);
   if (nodes.length > 0)
     return chosen(
       "from-shard",
@@ -85,6 +78,16 @@ export async function historiesIn(
   const candidates = clustersAt(clusters, target);
   const [first, second] = candidates.length > 0 ? candidates : clusters;
   if (first !== undefined && second === undefined) return first.shards;
+  const own = settings.installation === undefined ? [] : shardIdsIn(settings.installation.directory);
+  const [current, another] = candidates.filter(({ shards }) =>
+    shards.some(({ shardId }) => own.includes(shardId)),
+  );
+  if (current !== undefined && another === undefined) {
+    console.error(
+      `The archive has several clusters. Using that of this machine, ${current.id}; --cluster chooses another.`,
+    );
+    return current.shards;
+  }
   const lines = clusters.map((cluster) => `  --cluster ${cluster.id}   ${periodText(cluster)}`);
   const text = [
     "the archive has several clusters, for example because one was restored from another. Choose one:",

@@ -14,15 +14,17 @@ import { withDirectoryFailuresTold } from "../failures.ts";
 import { indexFlag, printUsage, subcommandFlags } from "../flags.ts";
 import { printable } from "../terminal.ts";
 import { forEachEntry, type History, isMissing, missingError } from "./history.ts";
-import { archiveFlags, archiveUsage, historiesIn, selectionFlags, settingsOf } from "./history-source.ts";
+import { archiveUsage, historiesIn, selectionFlags } from "./history-source.ts";
 import { commandsIn, escapedBytes, isMatch, type LoggedCommand } from "./logged-commands.ts";
 import { parseMoment } from "./moment.ts";
+import { archiveFlags, installedSource, namedSource } from "./named-source.ts";
 import { chainText, newestState, timeText } from "./restore-plan.ts";
 
-const usage = `Usage: vlot log URL|DIRECTORY [--since TIME] [--until TIME] [--from-index N] [--key PATTERN] [--command NAME] [--json]
+const usage = `Usage: vlot log [URL|DIRECTORY] [--since TIME] [--until TIME] [--from-index N] [--key PATTERN] [--command NAME] [--json]
 
 Lists the logged commands in an archive, or in the directory of a stopped node, oldest first: index, time, database, user and
 arguments. Commands that failed are listed too. Passwords are never shown. vlot restore --before takes an index or a time.
+The default is the archive of the installed node, or else its directory.
 
   --since, --until        a time such as 2026-03-01T14:00:00Z or "10 minutes ago"
   --from-index N          only entries from this log index on
@@ -57,9 +59,8 @@ export async function log(args: readonly string[], env: Environment): Promise<nu
   ];
   const { words, flags } = subcommandFlags("log", args, known, 1);
   if (flags.has("help")) return printUsage(usage);
-  const [source] = words;
-  if (source === undefined)
-    throw usageError("vlot log takes the URL of an archive, or the directory of a stopped node");
+  const misuse = "vlot log takes the URL of an archive, or the directory of a stopped node";
+  const source = words[0] ?? installedSource(env, misuse, "archive or directory");
   const commands = new CommandTable(allCommands);
   const period = {
     sinceMs: timeFlag("since", flags) ?? 0,
@@ -73,7 +74,7 @@ export async function log(args: readonly string[], env: Environment): Promise<nu
   const keyPattern = flags.has("key") ? utf8Of(flags.get("key") ?? "") : null;
   const names = commandNames(flags.get("command"), commands);
   return withDirectoryFailuresTold("log", source, async () => {
-    const histories = await historiesIn(settingsOf(source, flags, env), flags, {
+    const histories = await historiesIn(namedSource(source, flags, env), flags, {
       ...newestState,
       atMs: period.untilMs,
     });

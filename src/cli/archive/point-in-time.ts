@@ -177,22 +177,17 @@ export class PointInTime {
     return "keyspace" in result ? [writeFile(this.#context, result, 0)] : result;
   }
 
-  #report(history: History, { point, available, stop }: CutEnd): void {
-    const { index, stampMs } = point;
+  #report(history: History, end: CutEnd): void {
+    const { index, stampMs } = end.point;
     const { progress, target } = this.#options;
     const plan = this.#plans.get(history);
     progress.clear();
     console.log(`Shard ${history.shardId}: replayed up to ${positionText({ last: index, stampMs })}.`);
-    const isCutBack = available.last > index;
-    if (isCutBack)
-      console.log(
-        printable(
-          `  Left out: ${rangeText(index + 1, available.last)}, up to ${timeText(available.stampMs)}. ${reasonText(stop)}.`,
-        ),
-      );
+    const leftOut = leftOutText(end);
+    if (leftOut !== null) console.log(printable(`  ${leftOut}`));
     if (plan?.isCutShort === true)
       this.#context.warn(`shard ${history.shardId} had later writes, which were never archived`);
-    else if (!isCutBack && target.atMs !== Infinity && plan?.end !== null)
+    else if (leftOut === null && target.atMs !== Infinity && plan?.end !== null)
       console.log(
         "  That is the last entry in this source. Either the shard had no later writes, or the source lacks them.",
       );
@@ -201,6 +196,12 @@ export class PointInTime {
         `  The node does not know whether the entries after ${history.committedIndex} were committed, so a write that failed may be included.`,
       );
   }
+}
+
+/** Null if the cut has all of the shard's entries. */
+export function leftOutText({ point, available, stop }: CutEnd): string | null {
+  if (available.last <= point.index) return null;
+  return `Left out: ${rangeText(point.index + 1, available.last)}, up to ${timeText(available.stampMs)}. ${reasonText(stop)}.`;
 }
 
 /** Why a shard's later entries are left out. */

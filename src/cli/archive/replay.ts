@@ -5,7 +5,7 @@ import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import type { SnapshotObject } from "../../archive/object-names.ts";
 import type { Task } from "../../base/task.ts";
 import type { CommandTable } from "../../engine/table.ts";
-import { planForSkips, type Skip, skipsIn } from "../../node/replica/skipped-commands.ts";
+import { dropsValuesOf, planForSkips, type Skip, skipsIn } from "../../node/replica/skipped-commands.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { StateMachine } from "../../node/replica/state-machine.ts";
 import { storedSnapshot } from "../../node/snapshots/held-checkpoint.ts";
@@ -80,8 +80,10 @@ export class Replay {
     const download = `${scratch}/download`;
     const path = yield* history.snapshotFile(snapshot, { disk, path: download, passed });
     if (path === null) return replay;
+    const skips = yield* replay.#skipsAfter(snapshot.last);
     const loader = new StateLoader(
       storedSnapshot(readOnlyDisk, new SnapshotReader(readOnlyDisk, path, true)),
+      dropsValuesOf(skips, snapshot.last),
     );
     for (let before = 0; loader.step(); before = loader.readBytes) passed(loader.readBytes - before);
     disk.remove(download);
@@ -117,7 +119,7 @@ export class Replay {
     const history = this.#history;
     const toIndex = Math.min(target.toIndex, planOf(history, target)?.end?.last ?? Infinity);
     if (this.#point.index >= toIndex) return;
-    const skips = yield* this.#laterSkips();
+    const skips = yield* this.#skipsAfter(this.#point.index);
     const hasArrived = yield* forEachEntry(history, this.#point, (entry) => {
       const position = { last: entry.index, stampMs: entry.stampMs };
       if (!isWithin(history.catalog, position, target)) return (this.#checkTimeOf(position), false);
@@ -151,11 +153,11 @@ export class Replay {
   }
 
   /** A skip comes later in the log than its command, so the objects with skips are read first. */
-  *#laterSkips(): Task<readonly Skip[]> {
+  *#skipsAfter(afterIndex: number): Task<readonly Skip[]> {
     const history = this.#history;
     const memberships: MembershipRecord[] = [];
     for (const { first, last, hasSkip } of history.catalog.logs) {
-      if (!hasSkip || last <= this.#point.index) continue;
+      if (!hasSkip || last <= afterIndex) continue;
       yield* forEachEntry(history, { index: first - 1, crc: null }, ({ index, membership }) => {
         if (membership !== null && index > (memberships.at(-1)?.index ?? 0))
           memberships.push({ index, membership });

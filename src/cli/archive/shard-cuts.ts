@@ -21,14 +21,17 @@ import type { History } from "./history.ts";
 import { Replay, type ReplayContext, writeFile } from "./replay.ts";
 import { positionText, type RestorePlan, type Target } from "./restore-plan.ts";
 import { newPart, type Part, searchReleases } from "./slot-claims.ts";
+import { AbortedParts, refutedDecisions } from "./uncommitted-decisions.ts";
 
 /**
  * What happens to an entry whose dependency is missing.
  * - `whole`: its shard is cut before it.
+ * - `recovery`: the same, for what is left on one machine. A shard without a history is lost, and cuts nothing. The logs may end with entries
+ *   that a deposed leader never committed, and that another shard contradicts.
  * - `listed`: it is applied, and reported.
  * - `unchecked`: the same, but each shard begins at its newest snapshot, which may hide such entries.
  */
-export type CutMode = "whole" | "listed" | "unchecked";
+export type CutMode = "whole" | "recovery" | "listed" | "unchecked";
 
 /** One shard at its cut. */
 export interface ShardCut extends ShardState {
@@ -45,6 +48,8 @@ export interface ShardCut extends ShardState {
   readonly stop: { readonly dependency: Dependency; readonly stampMs: number } | null;
   /** The decisions that the shard has forgotten, while a participant has not finished at its own cut. */
   readonly forgotten: ReadonlyMap<string, Decision>;
+  /** In a recovery: the transactions whose prepared part the shard has dropped. */
+  readonly aborted: ReadonlySet<string>;
   /** For each shard, the latest time of an entry that an applied entry depends on. */
   readonly neededMs: ReadonlyMap<ShardId, number>;
 }
@@ -63,6 +68,8 @@ export class ShardCuts {
   readonly #cuts = new Map<string, ShardCut | undefined>();
   /** Shards that are lost or have left. The running cluster did without their later entries too. */
   readonly #gone = new Set<string>();
+  /** Transactions and migrations that one shard has decided in an entry which, as another shard shows, was never committed. */
+  readonly #refuted = new Set<string>();
 
   constructor(options: ShardCutOptions) {
     this.#options = options;
@@ -86,9 +93,11 @@ export class ShardCuts {
 
   /** After `replayAll`: cuts the shards back until no applied entry lacks a dependency. */
   *cutBack(): Task<void> {
-    const incomplete = this.all.filter(({ missing }) =>
-      missing.some(({ shardId }) => this.isNeeded(shardId)),
-    );
+    const incomplete = this.all.filter(({ missing, shard }) => {
+      const refuted = this.#options.mode === "recovery" ? refutedDecisions(shard, this.#others(shard)) : [];
+      for (const id of refuted) this.#refuted.add(id);
+      return refuted.length > 0 || missing.some(({ shardId }) => this.isNeeded(shardId));
+    });
     yield* this.#settle(
       incomplete.map(({ part }) => part.history),
       true,
@@ -99,12 +108,15 @@ export class ShardCuts {
   lacks(dependency: Dependency): boolean {
     const id = folderName(dependency.shardId);
     const cut = this.#cuts.get(id);
-    return cut === undefined ? !this.#cuts.has(id) : !isMet(dependency, cut);
+    if (cut === undefined) return !this.#cuts.has(id);
+    const isAborted = dependency.kind === "commit" && cut.aborted.has(dependency.id);
+    return isAborted || this.#refuted.has(dependency.id) || !isMet(dependency, cut);
   }
 
   /** False for a shard that is lost or has left, and for one that has no history and no slots. */
   isNeeded(shardId: ShardId): boolean {
-    return !this.#gone.has(folderName(shardId));
+    const id = folderName(shardId);
+    return !this.#gone.has(id) && (this.#options.mode !== "recovery" || this.#cuts.has(id));
   }
 
   /** The other shards whose cut may lack their part of a transaction in a snapshot of that time. */
@@ -140,6 +152,8 @@ export class ShardCuts {
 
   /** Whether `dependent` has to be checked again, now that `cut` is known. */
   #mayNeedMore(dependent: ShardCut, cut: ShardCut): boolean {
+    // Entries that were never committed may be later than a committed one that the log lacks.
+    if (this.#options.mode === "recovery" && dependent.neededMs.has(cut.shard.id)) return true;
     if ((dependent.neededMs.get(cut.shard.id) ?? -Infinity) >= cut.completeBeforeMs) return true;
     const { shard, uncheckedUntilMs } = dependent;
     return this.#options.mode !== "unchecked" && this.#doubtsOf(shard, uncheckedUntilMs).includes(cut);
@@ -158,7 +172,9 @@ export class ShardCuts {
     const forgotten = new Map<string, Decision>();
     const neededMs = new Map<ShardId, number>();
     const { keyspace } = replay.state;
+    const aborts = this.#options.mode === "recovery" ? new AbortedParts(keyspace) : null;
     const admits = (entry: ArchivedEntry): boolean => {
+      aborts?.update();
       const dependencies = keyspace.shard === null ? [] : dependenciesOf(entry, keyspace.shard);
       const lacking = dependencies.filter((dependency) => this.lacks(dependency));
       const dependency = lacking.find(({ kind, shardId }) => kind !== "finish" && this.isNeeded(shardId));
@@ -184,7 +200,19 @@ export class ShardCuts {
     const completeBeforeMs =
       found.stop?.stampMs ?? (plan.end === null ? target.atMs + 1 : state.point.stampMs);
     const { clockMs } = keyspace;
-    return { ...found, shard, clockMs, part, file, completeBeforeMs, uncheckedUntilMs, forgotten, neededMs };
+    const aborted = aborts?.update() ?? new Set<string>();
+    return {
+      ...found,
+      shard,
+      clockMs,
+      part,
+      file,
+      completeBeforeMs,
+      uncheckedUntilMs,
+      forgotten,
+      neededMs,
+      aborted,
+    };
   }
 
   /** The newest snapshot whose dependencies are in the cuts so far, or else the oldest. */

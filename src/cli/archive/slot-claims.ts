@@ -120,6 +120,29 @@ export class SlotClaims {
     );
   }
 
+  /**
+   * For a recovery: gives up the slots whose keys none of `parts` has, or only from before they went to another shard, and returns them.
+   * `inTransit` are those among them whose owner is one of `parts`, but has not received them.
+   */
+  giveUpLost(parts: readonly Part[]): {
+    readonly all: readonly SlotRange[];
+    readonly inTransit: readonly SlotRange[];
+  } {
+    const ids = new Set(parts.map(({ history }) => history.shardId));
+    const hasOwner = (slot: number): boolean => ids.has(this.#knownOwners[slot]!);
+    const untaken = new Set(slotsOf(this.untaken(parts)));
+    const isLost = (slot: number): boolean => {
+      const claim = this.#claims[slot];
+      return claim === undefined ? !untaken.has(slot) : claim.release !== null && !hasOwner(slot);
+    };
+    const lost = { all: rangesOf(isLost), inTransit: rangesOf((slot) => isLost(slot) && hasOwner(slot)) };
+    for (const slot of slotsOf(lost.all)) {
+      this.#claims[slot] = undefined;
+      this.#knownOwners[slot] = "";
+    }
+    return lost;
+  }
+
   /** Warnings about slots that are taken from a former owner. Throws ArchiveError if a shard that the cut needs has no history at `atMs`, the time of the newest entry within the target. */
   check(
     histories: readonly History[],

@@ -5,11 +5,28 @@ import { databaseCount } from "../../keyspace/database-count.ts";
 import { definitionKinds, type Definitions } from "../../keyspace/definitions.ts";
 import { DefinitionVersions } from "../../keyspace/definition-versions.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
+import { rangesOf, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
 import { StorageError } from "../../storage/errors.ts";
-import type { FoundingData } from "../founding.ts";
+import type { ChainPoint } from "../../storage/log/record.ts";
+import { placeholderId } from "../archive/replay.ts";
 import type { Progress } from "../progress.ts";
 import { slotSources } from "./slot-sources.ts";
-import { addKeys, shardOfFile } from "./snapshot-files.ts";
+import { addKeys, pinsOfFile, shardOfFile } from "./snapshot-files.ts";
+
+/** Data that a cluster begins with. */
+export interface ClusterData {
+  /** Of the first shard, which has all slots that no further one has. */
+  readonly keyspace: Keyspace;
+  readonly further?: readonly { readonly keyspace: Keyspace; readonly slots: readonly SlotRange[] }[];
+  readonly point: ChainPoint;
+}
+
+export interface MergeOptions {
+  /** The new cluster has so many shards. The keys of an old shard stay together, so that they fit its `maxmemory`. */
+  readonly shardCount?: number;
+  /** These stay empty. */
+  readonly lostSlots?: readonly SlotRange[];
+}
 
 interface StateBesideKeys {
   readonly rest: Keyspace;
@@ -19,22 +36,42 @@ interface StateBesideKeys {
 }
 
 /** Throws StorageError if a file is corrupt or missing. */
-export function mergedData(files: readonly string[], progress: Progress): Omit<FoundingData, "slots"> {
-  const sources = slotSources(files.map(shardOfFile));
+export function mergedData(
+  files: readonly string[],
+  progress: Progress,
+  { shardCount = 1, lostSlots = [] }: MergeOptions = {},
+): ClusterData {
+  const shards = files.map(shardOfFile);
+  const sources = slotSources(shards);
   if (typeof sources === "string") throw missingShardError(files, sources);
-  const keyspace = new Keyspace(databaseCount);
+  const lost = new Set(slotsOf(lostSlots));
+  const ids = [...new Set(shards.filter((_, at) => sources.includes(at)).map(({ id }) => id))];
+  // A pin changes the slots of keys. If it has not reached all shards, only a single keyspace is sure to have each key in the right shard.
+  const withKeys = files.filter((_, at) => sources.includes(at) && shards[at]!.id !== placeholderId);
+  const count =
+    shardCount > 1 && new Set(withKeys.map((path) => pinsOfFile(path).epoch)).size > 1 ? 1 : shardCount;
+  const targets = shards.map(({ id }) => Math.max(0, ids.indexOf(id)) % count);
+  const keyspaces = Array.from({ length: Math.max(0, ...targets) + 1 }, () => new Keyspace(databaseCount));
   const states: StateBesideKeys[] = [];
   let clockMs = 0;
   for (const [at, path] of files.entries()) {
-    const { rest, stampMs } = addKeys(keyspace, path, (slot) => sources[slot] === at, progress);
+    const { rest, stampMs } = addKeys(
+      keyspaces[targets[at]!]!,
+      path,
+      (slot) => sources[slot] === at && !lost.has(slot),
+      progress,
+    );
     clockMs = Math.max(clockMs, rest.clockMs, stampMs);
     states.push({ rest, stampMs, hasSlots: sources.includes(at) });
-    adoptPins(keyspace, rest.pins);
+    for (const keyspace of keyspaces) adoptPins(keyspace, rest.pins);
   }
   progress.clear();
-  adoptRest(keyspace, states);
-  keyspace.beginEntry(clockMs);
-  return { keyspace, point: { index: 1, term: 1, stampMs: clockMs, crc: 0 } };
+  const [first, ...further] = keyspaces.map((keyspace, target) => {
+    adoptRest(keyspace, states);
+    keyspace.beginEntry(clockMs);
+    return { keyspace, slots: rangesOf((slot) => targets[sources[slot]!] === target) };
+  });
+  return { keyspace: first!.keyspace, further, point: { index: 1, term: 1, stampMs: clockMs, crc: 0 } };
 }
 
 /** Gives the keyspace the definitions and settings of several shards: those of the newest state that has them. */

@@ -2,16 +2,15 @@
 
 import { statSync } from "node:fs";
 import { ArchiveError } from "../../archive/archive-error.ts";
-import type { ArchiveSettings } from "../../archive/open-archive.ts";
 import { usageError } from "../../config/config-error.ts";
 import { leaveOthers } from "../../shard-entries/shard-entries.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { DirectoryHistory, nodeDirectoriesIn } from "../archive/directory-history.ts";
 import { historiesIn, selectionFlags } from "../archive/history-source.ts";
+import type { NamedSource } from "../archive/named-source.ts";
 import type { LostPart } from "../archive/open-transactions.ts";
 import { PointInTime, targetFlags } from "../archive/point-in-time.ts";
 import type { Target } from "../archive/restore-plan.ts";
-import type { FoundingData } from "../founding.ts";
 import { importFile } from "../import/file-import.ts";
 import type { Progress } from "../progress.ts";
 import { printable } from "../terminal.ts";
@@ -19,10 +18,10 @@ import { type BackupFormat, backupFormatOf, gzipText } from "./backup-format.ts"
 import { fetchBackup } from "./fetch-backup.ts";
 import { shardFiles } from "./shard-backups.ts";
 import { oneShardText, slotSources } from "./slot-sources.ts";
-import { mergedData } from "./merged-data.ts";
+import { type ClusterData, mergedData } from "./merged-data.ts";
 import { loadedSnapshot } from "./snapshot-files.ts";
 
-export interface RestoredData extends Omit<FoundingData, "slots"> {
+export interface RestoredData extends ClusterData {
   /** The time of the data, if that is not the time of `point`; null if the source does not tell. */
   readonly asOfMs?: number | null;
 }
@@ -31,15 +30,15 @@ export interface RestoredData extends Omit<FoundingData, "slots"> {
 export interface RestoreSource {
   /** Local files: one, or one or more snapshots per shard. */
   files(): Promise<readonly string[]>;
-  /** The data of all shards in one keyspace. Null, after an error message, if vlot does not support all of it. */
-  data(): Promise<RestoredData | null>;
+  /** The data of all shards in up to `shardCount` keyspaces. Null, after an error message, if vlot does not support all of it. */
+  data(shardCount: number): Promise<RestoredData | null>;
   /** After either: the parts of committed transactions that the source lacks; null if it cannot tell. */
   lostParts(): readonly LostPart[] | null;
 }
 
 export interface SourceOptions {
   /** Its `url` is the source as the user gave it. */
-  readonly settings: ArchiveSettings;
+  readonly settings: NamedSource;
   readonly flags: ReadonlyMap<string, string>;
   readonly target: Target;
   /** A temporary folder. */
@@ -50,6 +49,7 @@ export interface SourceOptions {
 /** Finds out what the source is, and downloads it if it is a backup. */
 export async function openSource(options: SourceOptions): Promise<RestoreSource> {
   const { settings, flags, scratch, progress } = options;
+  if (settings.installation !== undefined) return historySource(options);
   const path = await fetchBackup(settings.url, scratch, { ...settings, progress });
   const isDirectory = path !== null && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
   const shards = isDirectory && nodeDirectoriesIn(path).length === 0 ? shardFiles(path) : [];
@@ -62,9 +62,11 @@ export async function openSource(options: SourceOptions): Promise<RestoreSource>
   }
   return {
     files: () => Promise.resolve(isDirectory ? shards : [path]),
-    data: () =>
+    data: (shardCount) =>
       Promise.resolve(
-        isDirectory ? mergedData(shards, progress) : (isRdb ? dataOfRdb : dataOfSnapshot)(path, progress),
+        isDirectory
+          ? mergedData(shards, progress, { shardCount })
+          : (isRdb ? dataOfRdb : dataOfSnapshot)(path, progress),
       ),
     lostParts: () => null,
   };
@@ -91,9 +93,9 @@ async function historySource(options: SourceOptions): Promise<RestoreSource> {
   return {
     lostParts: () => (mode === "unchecked" ? null : restore.lostParts),
     files: () => restore.files(),
-    data: async () => {
+    data: async (shardCount) => {
       const result = await restore.read();
-      if (!("keyspace" in result)) return mergedData(result, progress);
+      if (!("keyspace" in result)) return mergedData(result, progress, { shardCount });
       makeStandalone(result.keyspace);
       return result;
     },

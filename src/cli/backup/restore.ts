@@ -1,27 +1,20 @@
 // `vlot restore`: makes a new cluster, a lost shard's successor or some keys out of a backup, an archive or a stopped node.
 
-import { archiveSettingsOf } from "../../archive/open-archive.ts";
 import type { Environment } from "../../base/environment.ts";
 import { bootstrapLevelMin, takeoverLevel } from "../../base/version.ts";
 import { startExitStatus, usageError } from "../../config/config-error.ts";
 import { archiveUsage, selectionFlags } from "../archive/history-source.ts";
+import { archiveFlags, installedSource, namedSource } from "../archive/named-source.ts";
 import { targetFlags, targetOf } from "../archive/point-in-time.ts";
 import { timeText } from "../archive/restore-plan.ts";
 import { connectionFlags, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
 import { printUsage } from "../flags.ts";
-import {
-  found,
-  foundingArguments,
-  inDataDirectory,
-  namedDirectory,
-  openVacant,
-  sizeOf,
-  slotsOfShare,
-} from "../founding.ts";
+import { destinationOf, type FoundingArguments, foundingArguments } from "../founding-arguments.ts";
+import { found, inDataDirectory, keyCountText, openVacant, slotsOfShare } from "../founding.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
 import { Progress } from "../progress.ts";
-import { counted, printable } from "../terminal.ts";
+import { printable } from "../terminal.ts";
 import { rejoin, rejoinFlags, rejoinUsage } from "./rejoin.ts";
 import { restoreKeys } from "./restore-keys.ts";
 import { openSource, type RestoreSource } from "./restore-source.ts";
@@ -29,8 +22,8 @@ import { RoutedClient } from "./routed-client.ts";
 import { withScratchFolder } from "./scratch-folder.ts";
 import { leaveOutLostKeys } from "./left-out-keys.ts";
 
-const usage = `Usage: vlot restore SOURCE --dir DIRECTORY [--at TIME] [--port 6379]
-       vlot restore SOURCE --keys PATTERN --into NODE [--at TIME] [--replace]
+const usage = `Usage: vlot restore [SOURCE] [--dir DIRECTORY] [--at TIME] [--port 6379]
+       vlot restore [SOURCE] --keys PATTERN --into NODE [--at TIME] [--replace]
 
 The first form bootstraps a new cluster in a directory that contains no node. Afterwards, start vlot on that directory, and join
 other nodes with empty directories. Server options such as --addr and --id apply as they do for RAFT.CLUSTER INIT.
@@ -38,7 +31,8 @@ Data beyond --tier-memory, by default a quarter of the machine's memory, are kep
 The second form puts some keys back into a running cluster.
 
 SOURCE is an archive (s3://bucket/prefix or file:///path), the directory of a stopped node, or a backup: a file, a folder, a URL,
-or - for standard input.
+or - for standard input. The installed node gives the defaults: its archive, directory, address and number of shards. Without an
+archive, --keys reads its directory.
 
   --at TIME               the state at a time such as 2026-03-01T14:02:59Z or "10 minutes ago"; by default the newest
   --before N|TIME         the state just before a command, by the index or the time that vlot log shows for it
@@ -61,24 +55,23 @@ const ownFlags = [
   "dry-run",
   ...targetFlags,
   ...selectionFlags,
+  ...archiveFlags,
   ...rejoinFlags,
   ...keyFlags,
 ];
 
 /** Restores; the exit status is one of the table in docs/reference/cli.md#exit-statuses. */
 export async function restore(args: readonly string[], env: Environment): Promise<number> {
-  const { words, flags, config } = foundingArguments("restore", args, env, ownFlags);
+  const given = foundingArguments("restore", args, env, ownFlags);
+  const { words, flags } = given;
   if (flags.has("help")) return printUsage(usage);
-  const [name] = words;
-  if (name === undefined)
-    throw usageError(
-      "vlot restore takes a backup, an archive or the directory of a stopped node; see --help",
-    );
-  checkCombination(flags, config.origin("dir").kind === "flag");
+  const misuse = "vlot restore takes a backup, an archive or the directory of a stopped node; see --help";
+  const name =
+    words[0] ?? installedSource(env, misuse, flags.has("keys") ? "archive or directory" : "archive");
+  checkCombination(flags, given.config.origin("dir").kind === "flag");
   const target = targetOf(flags);
-  const slots = slotsOfShare(flags.get("shard"));
   const progress = new Progress(flags.has("quiet"));
-  const settings = { ...archiveSettingsOf(config, env), url: name };
+  const settings = namedSource(name, flags, env);
   const open = (scratch: string): Promise<RestoreSource> =>
     openSource({ settings, flags, target, scratch, progress });
   const pattern = flags.get("keys");
@@ -100,27 +93,43 @@ export async function restore(args: readonly string[], env: Environment): Promis
       );
     });
   }
-  const path = dryRun && !flags.has("rejoin") ? null : namedDirectory("restore", config);
+  return restoreCluster(given, name, open);
+}
+
+/** Bootstraps a cluster, or a shard of one, from the source `name`. */
+function restoreCluster(
+  given: FoundingArguments,
+  name: string,
+  open: (scratch: string) => Promise<RestoreSource>,
+): Promise<number> {
+  const { flags } = given;
+  const slots = slotsOfShare(flags.get("shard"));
+  const destination = flags.has("dry-run") && !flags.has("rejoin") ? null : destinationOf(given);
+  const { config } = destination ?? given;
   const level = checkedBootstrapLevel(config, flags.has("rejoin") ? takeoverLevel : bootstrapLevelMin);
-  return inDataDirectory("restore", path, () => {
-    const directory = path === null ? null : openVacant(path, config);
+  const work = (): Promise<number> => {
+    const directories =
+      destination === null ? [] : openVacant(destination, slots !== null || flags.has("rejoin"));
     // The data directory has space for the data, while the temporary directory may be small or in memory.
     return withScratchFolder(async (scratch) => {
       const source = await open(scratch);
-      if (directory !== null && flags.has("rejoin")) return rejoin(source, flags, config, directory);
-      const data = await source.data();
+      if (flags.has("rejoin")) return rejoin(source, flags, config, directories[0]!);
+      const data = await source.data(directories.length || 1);
       if (data === null) return startExitStatus;
       leaveOutLostKeys(data.keyspace);
       // Before the keys of other shards are dropped, so that all runs with --shard agree.
       holdAtLevel(data.keyspace, level);
       const { asOfMs = data.point.stampMs } = data;
       const asOf = asOfMs === null ? "" : `, as of ${timeText(asOfMs)}`;
-      console.log(printable(`${name}: ${counted(sizeOf(data.keyspace), "key", "keys")}${asOf}`));
-      if (directory === null) console.log("This was a dry run: nothing has been changed.");
-      else found(directory, config, { ...data, slots });
+      console.log(printable(`${name}: ${keyCountText(data)}${asOf}`));
+      if (destination === null) console.log("This was a dry run: nothing has been changed.");
+      else found(destination, directories, { ...data, slots });
       return 0;
-    }, path ?? undefined);
-  });
+    }, destination?.path);
+  };
+  return destination === null
+    ? withFailuresTold("restore", work)
+    : inDataDirectory("restore", destination, work);
 }
 
 /** Throws ConfigError for a flag that would be ignored. */

@@ -8,14 +8,8 @@ import { encryptConnections, encryptionFlags, encryptionUsage } from "../encrypt
 import { printUsage } from "../flags.ts";
 import { runLiveImport, isLiveImport } from "./follow.ts";
 import { importFile } from "./file-import.ts";
-import {
-  found,
-  foundingArguments,
-  inDataDirectory,
-  namedDirectory,
-  openVacant,
-  slotsOfShare,
-} from "../founding.ts";
+import { destinationOf, foundingArguments } from "../founding-arguments.ts";
+import { found, inDataDirectory, openVacant, slotsOfShare } from "../founding.ts";
 import { checkedBootstrapLevel } from "../bootstrap-level.ts";
 import { Progress } from "../progress.ts";
 import type { Imported } from "./rdb-import.ts";
@@ -60,18 +54,19 @@ export async function importData(args: readonly string[], env: Environment): Pro
     "quiet",
     ...encryptionFlags,
   ];
-  const { words, flags, config } = foundingArguments("import", args, env, own);
+  const given = foundingArguments("import", args, env, own);
+  const { words, flags } = given;
   if (flags.has("help")) return printUsage(usage);
   const [source] = words;
   if (source === undefined)
     throw usageError("vlot import takes an RDB file, an append-only file or redis://host:port");
   const server = /^\w+:\/\//.test(source) ? redisAddress(source, flags.get("source-password-file")) : null;
   encryptConnections(flags, env, server !== null && (server.isEncrypted || flags.has("tls")));
-  const path = namedDirectory("import", config);
+  const destination = destinationOf(given);
   const slots = slotsOfShare(flags.get("shard"));
-  checkedBootstrapLevel(config);
-  return inDataDirectory("import", path, async () => {
-    const directory = openVacant(path, config);
+  checkedBootstrapLevel(destination.config);
+  return inDataDirectory("import", destination, async () => {
+    const directories = openVacant(destination, slots !== null);
     const progress = new Progress(flags.has("quiet"));
     const skipsCorruption = flags.has("skip-damaged");
     const imported =
@@ -86,7 +81,7 @@ export async function importData(args: readonly string[], env: Environment): Pro
     }
     if (leftOut !== "") console.log(`Left out: ${leftOut}`);
     for (const loss of losses) console.log(`Corrupt: ${loss}`);
-    found(directory, config, { ...imported, slots });
+    found(destination, directories, { ...imported, slots });
     return 0;
   });
 }

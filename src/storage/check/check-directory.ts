@@ -2,13 +2,14 @@
 // nothing is changed; the disk handed in should be one that cannot (read-only-disk.ts). Whatever bytes the files hold,
 // the outcome is a report.
 //
-// What can be checked:  a data directory (data-directory.ts), with the node in it, if there is one
+// What can be checked:  a data directory (data-directory.ts), with the node in it, if there is one; not the nodes in its shard-N folders
 //                       a node's folder by itself: `node`, or one that was put aside (removed-<id>, damaged-<id>, …)
 
 import { basename, dirname } from "node:path";
 import type { Membership } from "../../raft/types.ts";
 import { formerMemberName } from "../notes/former-member.ts";
 import { discardedName, setAsideAmong } from "../set-aside.ts";
+import { interruptedText, shardNumbersAmong, stagedName, stagingName } from "../shard-folders.ts";
 import { Findings, type Finding } from "./check-finding.ts";
 import { checkLog, type CheckedLog } from "./check-log.ts";
 import {
@@ -93,6 +94,7 @@ const usersName = basename(usersNotePath(""));
 
 function kindOf(names: readonly string[]): CheckReport["kind"] {
   const own = [lockName, nodeName, unfinishedName, promiseName, replacementName, formerMemberName];
+  if (shardNumbersAmong(names).length > 0) return "data-directory";
   if (names.some((name) => own.includes(name) || isSetAside(name) || succeededId(name) !== null))
     return "data-directory";
   const ofNode = [identityName, hardStateName, logName];
@@ -103,6 +105,8 @@ function isSetAside(name: string): boolean {
   return setAsideAmong([name]).length > 0;
 }
 
+/** Files about the options, which the server reads before it opens the directory. */
+const optionNames = [".copied-options", "auto-init"];
 const promiseName = basename(founderPromisePath(""));
 const replacementName = basename(replacementNotePath(""));
 
@@ -214,8 +218,13 @@ class DirectoryCheck {
     for (const name of names) {
       const path = `${this.#path}/${name}`;
       if ([lockName, nodeName, applyMarkerName, indexMarkerName, reserveName].includes(name)) continue;
-      if (isDroppedValuesName(name)) continue;
-      if (name === unfinishedName) {
+      if (isDroppedValuesName(name) || optionNames.includes(name) || shardNumbersAmong([name]).length > 0)
+        continue;
+      if (name === stagedName) {
+        findings.add("foreign", { path }, interruptedText);
+      } else if (name === stagingName) {
+        findings.add("note", { path }, "incomplete shards that were never used: may be deleted");
+      } else if (name === unfinishedName) {
         findings.add("repair", { path }, "incomplete node files that were never used: will be removed");
       } else if (name === promiseName) {
         if (node !== null)

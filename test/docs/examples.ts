@@ -7,9 +7,9 @@ export interface Example {
   readonly shown: readonly string[];
 }
 
-/** Words of an output that a reader copies into later commands: tokens, keys, node ids, and the log index before a time. */
+/** Words of an output that a reader copies into later commands: tokens, keys, node ids, and the time of a logged command. */
 const copied =
-  /vlot_(?:cluster|gateway)_\S+|^[0-9a-f]{8}(?:[0-9a-f]{56}|\.\.\.)$|(?<=REMOVE )\d+|^\d+(?= +\S+:\d+ | \d{4}-)/g;
+  /vlot_(?:cluster|gateway)_\S+|^[0-9a-f]{8}(?:[0-9a-f]{56}|\.\.\.)$|(?<=REMOVE )\d+|^\d+(?= +\S+:\d+ )|\S+Z(?= db\d)/g;
 
 /** A command whose output has such a line exits with status 1. */
 const problem = /^(\(error\)|DOWN|RISK|vlot \w+:) /;
@@ -86,6 +86,8 @@ function reportForm(line: string): string {
     .replace(/does not answer \(.*?\)/, "does not answer")
     // The version of a build with uncommitted changes.
     .replace("-dirty)", ")")
+    // With several shards, a line of `vlot log` begins with its shard.
+    .replace(/^[0-9a-f]{8} (?=\d+ \S+Z db)/, "")
     .replace(copied, "N")
     .replace(/\b[0-9a-f]{8,}\b|\d+(?:[.,]\d+)*(?: ?[kKMG]?B\b|[KMG]\b| (?:second|minute)s?\b)?/g, "N")
     .replace(/(N (?:log )?[a-z]+)s\b/g, "$1")

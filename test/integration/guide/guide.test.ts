@@ -68,6 +68,26 @@ const stories: readonly Story[] = [
       "backups#restore-a-lost-cluster",
       (site) =>
         untilRuns(site, "app", "[ $(vlot cli redis://:secret@127.0.0.1 HGET order:1 item) = kettle ]"),
+      ...lossOfTwoMachines(1, 1),
+    ],
+  },
+  {
+    title: "a cluster with two shards is flushed, restored and recovered",
+    needs: minioPath,
+    isLongest: true,
+    steps: [
+      startObjectStore,
+      startTwoShards,
+      "connect#set-up-a-gateway",
+      on(["m1"], "vlot cli m1 MSET $(seq 2000) && vlot cli m1 FLUSHALL"),
+      "backups#without-an-archive",
+      "backups#turn-on-the-archive",
+      (site) => untilRuns(site, "m1", "[ $(vlot archive list | grep -c 'restorable from') = 2 ]"),
+      on(["m1"], "vlot cli m1 FLUSHALL"),
+      "backups#undo-a-flushall",
+      (site) => untilRuns(site, "m1", "vlot restore --dry-run | grep ' 1001 keys'"),
+      "backups#restore-a-lost-cluster",
+      ...lossOfTwoMachines(2, 1001),
     ],
   },
   {
@@ -187,6 +207,29 @@ function on(names: readonly string[], line: string): (site: Site) => Promise<unk
 
 function untilRuns(site: Site, name: string, line: string): Promise<unknown> {
   return until(line, () => on([name], line)(site));
+}
+
+async function startTwoShards(site: Site, reader: Reader): Promise<void> {
+  const secrets =
+    "export RELEASE=https://files.example/vlot VLOT_CLUSTER_TOKEN=vlot_cluster_... VLOT_REQUIREPASS=secret";
+  const install =
+    "curl -fsSL $RELEASE/install.sh | sh -s -- --from $RELEASE --bootstrap-expect 3 --join m1,m2,m3 --processes 2";
+  await on(["m1", "m2", "m3"], reader.typed(`${secrets}; ${install}`))(site);
+  await untilRuns(site, "m1", "vlot wait --slots");
+}
+
+function lossOfTwoMachines(shardCount: number, keyCount: number): readonly Step[] {
+  const serves = async (site: Site): Promise<void> => {
+    await untilRuns(site, "m1", `[ $(vlot status | grep -c ' follower ') = ${2 * shardCount} ]`);
+    await untilRuns(site, "app", `[ $(vlot cli redis://:secret@127.0.0.1 DBSIZE) = ${keyCount} ]`);
+  };
+  return [
+    serves,
+    (site) => untilRuns(site, "m1", "vlot log 2>&1 | grep 'Using that of this machine'"),
+    (site) => Promise.all(["m2", "m3"].map(async (name) => (await site.machine(name)).powerOff())),
+    "troubleshooting#two-of-three-machines-are-lost",
+    serves,
+  ];
 }
 
 async function startOldRedis(site: Site): Promise<void> {

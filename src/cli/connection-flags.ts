@@ -19,7 +19,7 @@ import {
 } from "./encryption.ts";
 import { addressArgument } from "./flags.ts";
 import { redisAddress } from "./import/redis-address.ts";
-import { installedPath, usableInstallation } from "./installation.ts";
+import { installedPath, readInstallation, usableInstallation } from "./installation.ts";
 import { isInstalledNode, localAddress } from "./installed-node.ts";
 
 export const connectionFlags = [
@@ -69,7 +69,7 @@ export function nodeTarget(
     throw usageError("the URL of a node must not name a database: the command covers all databases");
   const { login, isExplicit } = givenLogin(url?.login ?? null, flags, env);
   const named = url?.address ?? (node === "" ? null : addressArgument(node));
-  const config = named === null || login === null ? usableInstallation(env)?.config : undefined;
+  const config = named === null || login === null ? installedConfig(env) : undefined;
   const isTls = url?.isEncrypted === true || flags.has("tls");
   const address = named ?? (config === undefined ? addressArgument("") : localAddress(config, isTls));
   const installed = config !== undefined && isInstalledNode(config, address) ? config : undefined;
@@ -120,9 +120,7 @@ export function tokensOf(
   env: Environment,
   readsInstalled: boolean,
 ): readonly ClusterToken[] {
-  return tokensFrom(flags, env, () =>
-    readsInstalled ? installedToken(env, usableInstallation(env)?.config) : "",
-  );
+  return tokensFrom(flags, env, () => (readsInstalled ? installedToken(env, installedConfig(env)) : ""));
 }
 
 function tokensFrom(
@@ -142,6 +140,12 @@ function tokensFrom(
   const problem = clusterTokenProblem(text);
   if (problem !== null) throw usageError(`the cluster's token is not valid: ${problem}`, "BAD_VALUE");
   return clusterTokensIn(text);
+}
+
+/** Invalid options need no warning if there is a token's file, because a connection with it reaches no other cluster. */
+function installedConfig(env: Environment): Config | undefined {
+  const hasToken = installedToken(env, undefined) !== "";
+  return (hasToken ? orNull(() => readInstallation(env), ConfigError) : usableInstallation(env))?.config;
 }
 
 /** A token is never sent, so its file is used for any server, and also while the installed options are invalid. */

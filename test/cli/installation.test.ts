@@ -60,8 +60,9 @@ test("the token comes from the options, and from its file while they are invalid
     clusterTokensIn(token),
   );
   const env = installed("prot 7000");
-  writeFileSync(join(env.ROOT, "etc/vlot/cluster-token"), token);
   using warn = spyOn(console, "error").mockImplementation(() => {});
+  expect(tokensOf(new Map(), env, true)).toEqual([]);
+  writeFileSync(join(env.ROOT, "etc/vlot/cluster-token"), token);
   expect(tokensOf(new Map(), env, true)).toEqual(clusterTokensIn(token));
   expect(warn.mock.calls.join()).toContain("unknown option 'prot'");
 });

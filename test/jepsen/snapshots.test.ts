@@ -8,7 +8,8 @@ import { CommandTable } from "../../src/engine/table.ts";
 import { nobody } from "../../src/engine/call.ts";
 import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";
-import { replayedState } from "../../src/node/snapshots/stored-state.ts";
+import { bodyOf, chainStart } from "../../src/storage/log/record.ts";
+import { storedEntries } from "../../src/storage/log/stored-entries.ts";
 import { StateMachine } from "../../src/node/replica/state-machine.ts";
 import { Entry } from "../../src/raft/types.ts";
 import { recordHeaderBytes } from "../../src/storage/log/record.ts";
@@ -105,17 +106,20 @@ testHistories(
     }
     const { clusterId, nodeId } = logOptions(disk);
     const owner = { clusterId, nodeId };
-    const steps = replayedState(disk, commands, {
-      owner,
-      logDirectory,
-      previous: null,
-      founding: null,
-      skips: [],
-      toIndex,
-    });
+    const machine = new StateMachine(commands);
+    let point = chainStart;
     let changes = 0;
-    let step = steps.next();
-    for (; step.done !== true; step = steps.next()) {
+    for (const stored of storedEntries({
+      disk,
+      directory: logDirectory,
+      owner,
+      after: chainStart,
+      toIndex,
+    })) {
+      machine.beginEntry(stored.entry);
+      machine.runBody(bodyOf(stored.entry.record));
+      point = stored.point;
+      if (point.index % 256 !== 0) continue;
       if (random.below(2) === 0) {
         term++;
         const from = toIndex + 1 + random.below(log.lastIndex - toIndex + 1);
@@ -125,7 +129,7 @@ testHistories(
       while (random.below(3) > 0 && log.prepareAhead()) disk.completeSyncs();
       changes++;
     }
-    const { point, keyspace } = step.value;
+    const { keyspace } = machine;
     expect([point.index, point.crc]).toEqual([toIndex, log.crcAt(toIndex)]);
     expect(stateDigest(keyspace)).toBe(stateDigest(replayed.keyspace));
     return { changes };

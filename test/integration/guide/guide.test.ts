@@ -84,6 +84,7 @@ const stories: readonly Story[] = [
       "backups#turn-on-the-archive",
       (site) => untilRuns(site, "m1", "[ $(vlot archive list | grep -c 'restorable from') = 2 ]"),
       on(["m1"], "vlot cli m1 FLUSHALL"),
+      (site) => untilRuns(site, "m1", "vlot restore --dry-run | grep ' 0 keys'"),
       "backups#undo-a-flushall",
       (site) => untilRuns(site, "m1", "vlot restore --dry-run | grep ' 1001 keys'"),
       "backups#restore-a-lost-cluster",

@@ -1,6 +1,6 @@
 // The archive or directory that a subcommand is to read: the one that is named, or else that of the installation.
 
-import type { ArchiveSettings } from "../../archive/open-archive.ts";
+import { type ArchiveSettings, isSameArchive } from "../../archive/open-archive.ts";
 import type { Environment } from "../../base/environment.ts";
 import { usageError } from "../../config/config-error.ts";
 import { isStoreUrl } from "../../object-store/open-store.ts";
@@ -16,7 +16,7 @@ export const archiveFlags = ["archive-endpoint", "archive-key-file"] as const;
 /** From `archiveFlags` and the environment. The installed key and credentials are used for no other URL than the installed one. */
 export function namedSource(url: string, flags: ReadonlyMap<string, string>, env: Environment): NamedSource {
   const installation = isStoreUrl(url) ? usableInstallation(env, { args: argsOf(flags), env }) : null;
-  if (installation?.archive.url.replace(/\/+$/, "") === url.replace(/\/+$/, ""))
+  if (installation !== null && isSameArchive(installation.archive.url, url))
     return { ...installation.archive, installation };
   return {
     url,

@@ -230,6 +230,8 @@ function lossOfTwoMachines(shardCount: number, keyCount: number): readonly Step[
     (site) => Promise.all(["m2", "m3"].map(async (name) => (await site.machine(name)).powerOff())),
     "troubleshooting#two-of-three-machines-are-lost",
     serves,
+    // This machine has only copied the settings of the archive.
+    (site) => untilRuns(site, "m4", `vlot restore --dry-run | grep ' ${keyCount} key'`),
   ];
 }
 

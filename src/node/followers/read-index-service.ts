@@ -62,8 +62,9 @@ export class ReadIndexService {
     else {
       this.#open.push(question);
       replica.roundWatch.begin();
-      replica.settle();
     }
+    // Under a lease, the core may have asked for the next one.
+    if (round > raft.confirmedRound || (proof === "lease" && raft.hasReady)) replica.settle();
   }
 
   /** Answers the questions whose rounds are confirmed, and all of them once this node leads no more. */

@@ -14,6 +14,8 @@ const settings = { "quorum-reads": "lease", "election-timeout": String(electionT
 function clusterOf(machines: number, more = {}, featureLevel = ruleLevels.grantsLeases): VirtualWorld {
   const world = new VirtualWorld({ seed: 13, machines, settings: { ...settings, ...more } });
   for (const machine of world.machines) machine.featureLevel = featureLevel;
+  // A delayed message would let a lease end.
+  world.network.character = { ...world.network.character, slowEvery: 0 };
   world.formCluster();
   return world;
 }
@@ -94,16 +96,13 @@ describe("a leader with quorum-reads lease", () => {
 
   test("names followers their read index without a round", () => {
     const world = clusterOf(5, { "follower-proxy": "yes" });
-    // A delayed message lets a lease end.
-    world.network.character = { ...world.network.character, slowEvery: 0 };
-    world.run(100);
     const leader = leaderOf(world);
     expect(get(world, leader)).toBe("(nil)");
     // The followers save their first lease grants.
     world.run(5);
     const { confirmedRound } = raftOn(leader);
     const follower = world.machines.find((machine) => machine !== leader);
-    for (let count = 0; count < 20; count++) expect(get(world, follower as VirtualMachine)).toBe("(nil)");
+    for (let count = 0; count < 100; count++) expect(get(world, follower as VirtualMachine)).toBe("(nil)");
     expect(raftOn(leader).confirmedRound).toBeLessThan(confirmedRound + 3);
   });
 

@@ -253,6 +253,8 @@ export const ruleLevels = {
 
   /** Members tell each other the hash of their `requirepass`. */
   comparesPasswords: 19,
+  /** Forwarded and logged commands name their user by an id, so that they cannot run as a later user of the same name. */
+  identifiesUsers: 19,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

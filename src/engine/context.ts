@@ -44,7 +44,7 @@ export interface DataContext {
   readonly random: Random;
   /** The same on every replica for a write. */
   readonly caller: Caller;
-  /** Who has sent the command, also if it is a read; "" for the default user. */
+  /** The id of the user who has sent the command, also if it is a read; "" for the default user. */
   readonly user: string;
   /** This node's monotonic clock, by which a read limits its time. A logged command must not use it. */
   monotonicMs(): number;

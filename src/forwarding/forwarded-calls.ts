@@ -86,7 +86,7 @@ export class ForwardedCalls {
       skipped: 0,
       timer: null,
     };
-    client.user = call.user ?? "";
+    client.userId = call.user ?? "";
     client.noTouch = call.noTouch ?? false;
     client.author = call.author ?? null;
     client.reply.protocol = call.protocol ?? 2;
@@ -125,7 +125,7 @@ export class ForwardedCalls {
     const found = commands.lookup(args);
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
     const request = new Request(open.client, found.command, args, dbIndex, found.isWrite);
-    if (found.command.runsOthers === true) request.caller = callerOf(open.client.user, request, true);
+    if (found.command.runsOthers === true) request.caller = callerOf(open.client.userId, request, true);
     if (open.call.reported?.report?.wantsReads === true) request.report = new CallReport(true);
     const hasMoved = slotsOfCall(commands, request, proxy.pins).some(
       (slot) => proxy.shardOfSlot(slot) !== shardId,

@@ -16,7 +16,7 @@ interface Origin {
 /** It ends with the last open request of that client. */
 export class GoneClient implements Requester {
   readonly reply = new ReplyBuffer();
-  readonly user: string;
+  readonly userId: string;
   readonly noTouch = true;
   readonly isClosed = true;
   pendingReads = 0;
@@ -27,7 +27,7 @@ export class GoneClient implements Requester {
   readonly #unheard: Pick<UnheardAnswers, "add">;
 
   constructor(client: Requester, origin: Origin, unheard: Pick<UnheardAnswers, "add">) {
-    this.user = client.user;
+    this.userId = client.userId;
     this.reply.protocol = client.reply.protocol;
     this.#origin = origin;
     this.#unheard = unheard;

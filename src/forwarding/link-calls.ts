@@ -5,6 +5,7 @@ import { byteStringOf } from "../base/byte-strings.ts";
 import type { Timer } from "../base/clock.ts";
 import { type CallOutcome, noReply, outcomeOf, unsent } from "../engine/slots/call-outcome.ts";
 import { isErrorReply, textsIn } from "../engine/slots/encoded-replies.ts";
+import { userIdUnder } from "../engine/permissions/user-id.ts";
 import type { ProxyResponse, SentRequest } from "../peer/proxy-codec.ts";
 import type { ProxyOriginOptions } from "./proxy-origin.ts";
 
@@ -139,7 +140,17 @@ export class LinkCalls {
   #send(link: number, args: readonly string[], sender: Sender = {}): number {
     const requestId = this.#nextId++;
     const { clientId = 0, dbIndex = 0, protocol = 2, user = "" } = sender;
-    const request = { ...head, requestId, clientId, dbIndex, protocol, user, args };
-    return this.#options.senderTo(link)?.request(request) === true ? requestId : -requestId;
+    const to = this.#options.senderTo(link);
+    if (to === null) return -requestId;
+    const request = {
+      ...head,
+      requestId,
+      clientId,
+      dbIndex,
+      protocol,
+      user: userIdUnder(to.rules, user),
+      args,
+    };
+    return to.request(request) ? requestId : -requestId;
   }
 }

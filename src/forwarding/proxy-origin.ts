@@ -23,6 +23,7 @@ import type { SentRequest } from "../peer/proxy-codec.ts";
 import { noNode, type NodeId, type Term } from "../raft/types.ts";
 import type { SentWrite } from "./kept-replies.ts";
 import type { Request, Requester } from "../engine/requests/request.ts";
+import { userIdUnder } from "../engine/permissions/user-id.ts";
 import { LinkCalls } from "./link-calls.ts";
 import type { UnheardAnswers } from "./unheard-answers.ts";
 import { AbandonedPops } from "./abandoned-pops.ts";
@@ -36,7 +37,7 @@ export type LogPosition = Pick<SentWrite, "index" | "term">;
 /** This end of the link to a leader. */
 export type OriginLink = Pick<
   ProxySender,
-  "clientClosed" | "isReceiving" | "pause" | "progressMs" | "request"
+  "clientClosed" | "isReceiving" | "pause" | "progressMs" | "request" | "rules"
 >;
 
 export interface ProxyOriginOptions {
@@ -199,7 +200,7 @@ export class ProxyOrigin {
     sent.assumesOneShard = (checksRouting && request.assumesOneShard) || undefined;
     sent.getsPushes = (controlsFlow && this.#options.hasLog === false && requester.getsPushes) || undefined;
     sent.report = !reportsCalls ? undefined : request.report?.wantsReads === true ? "reads" : "denials";
-    sent.user = requester.user;
+    sent.user = userIdUnder(link.rules, requester.userId);
     sent.args = argumentsOf(givenIn(request));
     const isSent = link.request(sent);
     if (isSent) client.link = link;

@@ -218,7 +218,7 @@ class ProxiedClient implements Requester, Recipient {
   readonly clientId: number;
   followsPushes = false;
   noTouch = false;
-  user = "";
+  userId = "";
   readonly reply = new ReplyBuffer();
   pendingReads = 0;
   pendingWrites = 0;
@@ -389,7 +389,7 @@ class ProxiedClient implements Requester, Recipient {
   /** False when the item must wait for answers that are still open. */
   #submit(item: ProxyRequest): boolean {
     // A read runs as the user that its requester has at that time.
-    if (this.#awaitsQuery || (item.user !== this.user && pendingHere(this) > 0)) return false;
+    if (this.#awaitsQuery || (item.user !== this.userId && pendingHere(this) > 0)) return false;
     const standing = this.#options.standing();
     const isLate = item.term !== 0 && item.term !== this.#options.term();
     if (this.#refusing || isLate || standing === "refuse") return this.#sendBack(item);
@@ -431,7 +431,7 @@ class ProxiedClient implements Requester, Recipient {
     if (request.command.runsOthers === true)
       request.caller = callerOf(item.user, request, item.seesOneServer === true);
     // Admission copies the user into the log entry.
-    this.user = item.user;
+    this.userId = item.user;
     const obstacle = denied?.text ?? obstacleTo(this.#options, request);
     this.#isHeld = obstacle === mustWait;
     if (obstacle === mustWait) return false;

@@ -52,7 +52,8 @@ export class UnheardAnswers {
     const taken = textsOf(encoded);
     // The other keys of a pop may be on other shards.
     const narrowed = popArgsWith({ command, args }, taken.slice(0, 1));
-    if (taken.length > 0) this.#submit({ args: requeueArgs(narrowed, taken), dbIndex, user: requester.user });
+    if (taken.length > 0)
+      this.#submit({ args: requeueArgs(narrowed, taken), dbIndex, user: requester.userId });
   }
 
   /** Retries the waiting calls; to be called periodically. */
@@ -69,7 +70,7 @@ export class UnheardAnswers {
       if (reply === null || /^-(TRYAGAIN|MOVED) /.test(byteStringOf(reply))) this.#waiting.push(requeued);
     });
     const { args, dbIndex } = requeued;
-    call.user = requeued.user;
+    call.userId = requeued.user;
     if (submit(new Request(call, requeueCommand, args, dbIndex, true))) return;
     forget(call);
     this.#waiting.push(requeued);

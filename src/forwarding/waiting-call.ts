@@ -32,7 +32,7 @@ export function readWaitingCall(bytes: Uint8Array): WaitingCall | null {
 /** Stands for the client of a waiting command where the state of this node answers it. */
 export class AdoptedWait implements Requester {
   readonly reply = new ReplyBuffer();
-  readonly user = "";
+  readonly userId = "";
   readonly noTouch = false;
   /** The client has gone, and the state of this node alone tells what comes of its command. */
   readonly isClosed: boolean;

@@ -38,7 +38,7 @@ export class HomeCalls implements ShardLeaders {
         const args = ["call", "wait", String(wanted), String(timeoutMs)];
         const question = {
           args,
-          client: { dbIndex: client.dbIndex, user: client.user },
+          client: { dbIndex: client.dbIndex, user: client.userId },
           waitMs: config.get("leader-wait-timeout"),
         };
         return this.ask(shardId, question, countedBy(counted));

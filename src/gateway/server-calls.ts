@@ -26,7 +26,7 @@ export function callServer(
     {
       link: shardId === undefined ? links.homeLink : () => links.linkTo(shardId),
       args: ["call", ...args],
-      client: { dbIndex: client.dbIndex, protocol, user: client.user },
+      client: { dbIndex: client.dbIndex, protocol, user: client.userId },
       waitMs: timeoutMs ?? config.get("leader-wait-timeout"),
       limitsReply: timeoutMs !== undefined,
       isAtMostOnce,

@@ -43,7 +43,7 @@ export interface Claim {
 
 /** Who asked for the command: whose permissions count, and what it may take. */
 export interface Caller {
-  /** Name of the ACL user; "" for the node itself, which may do all. */
+  /** The id of the ACL user (engine/permissions/user-id.ts); "" for the node itself, which may do all. */
   readonly user: string;
   /** More memory than `maxmemory` was in use when the leader logged the command: none may need more. */
   readonly noMemory: boolean;

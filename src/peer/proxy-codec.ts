@@ -41,7 +41,7 @@ export interface ProxyRequest<Args = GivenArguments> {
   readonly getsPushes?: true | undefined;
   /** What the sender wants to be told before the reply (engine/call-report.ts); nothing when left out. */
   readonly report?: "denials" | "reads" | undefined;
-  /** The name of the user whose permissions count; a byte string below 65,536 bytes. */
+  /** The id of the user whose permissions count; a byte string below 65,536 bytes. */
   readonly user: string;
   /** Name and arguments; byte strings. At least one. */
   readonly args: Args;

@@ -66,7 +66,7 @@ export class DataRouter {
     const { command, isWrite } = request;
     const disposition = this.#routing.dispositionFor(client);
     if (command.runsOthers === true)
-      request.caller = callerOf(client.user, request, this.#routing.seesOneServer(client));
+      request.caller = callerOf(client.userId, request, this.#routing.seesOneServer(client));
     client.inbox.prepare(request);
     if (isWrite && client.connection.followsFailure && this.#routing.spansShards(client))
       return (
@@ -254,7 +254,7 @@ export class DataRouter {
     const { keyspace } = this.#node;
     if (keyspace === null || !callsNoWritesScript(request, keyspace)) return null;
     const read = new Request(requester, command, request.args, dbIndex, false);
-    read.caller = callerOf(client.user, read, this.#routing.seesOneServer(client));
+    read.caller = callerOf(client.userId, read, this.#routing.seesOneServer(client));
     read.report = request.report;
     return read;
   }

@@ -6,6 +6,7 @@ import type { Reply } from "../../src/resp/reply.ts";
 import type { Request } from "../../src/engine/requests/request.ts";
 import type { ProxyRequest, ProxyResponse } from "../../src/peer/proxy-codec.ts";
 import { RecordingRequester } from "../node/recording-requester.ts";
+import { rulesAt } from "../../src/base/level-rules.ts";
 import { featureLevel } from "../../src/base/version.ts";
 
 const leader = 7;
@@ -61,6 +62,7 @@ class Origin {
       isReceiving: () => false,
       pause: () => undefined,
       progressMs: -Infinity,
+      rules: rulesAt(featureLevel),
     }),
     levelOf: () => featureLevel,
     node: 3,

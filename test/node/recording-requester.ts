@@ -9,7 +9,7 @@ import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 export const commands = new CommandTable(allCommands);
 
 export class RecordingRequester implements Requester {
-  readonly user = "default";
+  readonly userId = "default";
   readonly noTouch = false;
   readonly isClosed = false;
   readonly reply = new ReplyBuffer();

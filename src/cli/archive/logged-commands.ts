@@ -3,6 +3,7 @@
 import { matchesGlob } from "../../base/glob.ts";
 import { settingsCommand } from "../../commands/server/settings.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
+import { userNameOf } from "../../engine/permissions/user-id.ts";
 import { callsIn, type InnerCall, transactionOf } from "../../engine/transactions/codec.ts";
 import { readOpening } from "../../shard-entries/cross-shard/messages.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
@@ -46,7 +47,7 @@ export function commandsIn(body: Uint8Array, commands: CommandTable): LoggedComm
       found.push({
         position,
         dbIndex: call.dbIndex,
-        user: isOfNodes ? null : caller.user || defaultUserName,
+        user: isOfNodes ? null : userNameOf(caller.user) || defaultUserName,
         fullName: command.fullName,
         args: isOfNodes ? shownOfNodes(command.fullName, call.args) : shownArguments(call.args),
         keys:

@@ -16,12 +16,12 @@ const writing: KeyUse = { reads: false, writes: true };
 /** The error reply if the user may not run `CHANGEFEED subcommand` on the feed; else null. */
 export function denialOfChange(
   { commands, keyspace }: Pick<DataContext, "commands" | "keyspace">,
-  userName: string,
+  userId: string,
   subcommand: string,
   feed: FeedDefinition,
 ): string | null {
   // The log does not name the default user.
-  const user = restrictedUser(userName || defaultUserName, usersOf(keyspace.definitions, commands));
+  const user = restrictedUser(userId || defaultUserName, usersOf(keyspace.definitions, commands));
   if (user === null) return null;
   const tagged = withTag(feed.name.replace(/[*?[\\]/g, "\\$&"), "*");
   const mayRead = (selector: Selector): boolean => selector.allowsPattern(feed.pattern, reading);

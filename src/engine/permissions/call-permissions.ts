@@ -14,7 +14,7 @@ import { restrictedUser, usersOf } from "./users.ts";
 export class CallPermissions {
   readonly #definitions: Definitions;
   readonly #commands: CommandTable;
-  #name = "";
+  #userId = "";
   #revision = 0;
   #restricted: User | null = null;
 
@@ -23,13 +23,13 @@ export class CallPermissions {
     this.#commands = commands;
   }
 
-  /** Null if the user may run the call. `name` is "" for the node itself. */
-  denialOf(call: Call, name: string): (DeniedCall & { readonly denial: Denial }) | null {
+  /** Null if the user may run the call. `userId` is "" for the node itself. */
+  denialOf(call: Call, userId: string): (DeniedCall & { readonly denial: Denial }) | null {
     const revision = this.#definitions.revision("user");
-    if (name !== this.#name || revision !== this.#revision) {
-      this.#name = name;
+    if (userId !== this.#userId || revision !== this.#revision) {
+      this.#userId = userId;
       this.#revision = revision;
-      this.#restricted = restrictedUser(name, usersOf(this.#definitions, this.#commands));
+      this.#restricted = restrictedUser(userId, usersOf(this.#definitions, this.#commands));
     }
     if (this.#restricted === null) return null;
     const args = givenIn(call);

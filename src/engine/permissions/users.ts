@@ -6,6 +6,7 @@ import type { Definitions } from "../../keyspace/definitions.ts";
 import type { DataContext } from "../context.ts";
 import type { CommandTable } from "../table.ts";
 import { defaultUserName, isBuiltIn, User } from "./user.ts";
+import { findUser, userNameOf } from "./user-id.ts";
 
 /** Built users that nobody has asked for since they were deleted; more than so many are forgotten. */
 const staleCountMax = 1000;
@@ -79,7 +80,8 @@ export function dropWaitersOf(context: DataContext, name: string): void {
   const { keyspace } = context;
   if (!keyspace.rules.dropsWaitersOfDeletedUsers) return;
   keyspace.whenFinal(() => {
-    for (const { caller, id } of keyspace.waiters.all()) if (caller.user === name) context.end(id, null);
+    for (const { caller, id } of keyspace.waiters.all())
+      if (userNameOf(caller.user) === name) context.end(id, null);
   });
 }
 
@@ -92,11 +94,11 @@ export function restrictedCaller({ caller, keyspace, commands }: DataContext): U
 }
 
 /**
- * The user of this name when it may not do everything, else null. One that is not there any more may do nothing; without a name
+ * The user with this id when it may not do everything, else null. One that is not there any more may do nothing; without an id
  * it is the node itself that acts.
  */
-export function restrictedUser(name: string, users: Users): User | null {
-  if (name === "") return null;
-  const user = users.get(name) ?? new User(name);
+export function restrictedUser(id: string, users: Users): User | null {
+  if (id === "") return null;
+  const user = findUser(id, users) ?? new User(userNameOf(id));
   return user.isUnrestricted ? null : user;
 }

@@ -98,6 +98,8 @@ export interface ClientPort {
   dbIndex: number;
   /** Whose permissions count for it. */
   readonly user: string;
+  /** That user as its commands name it (permissions/user-id.ts). */
+  readonly userId: string;
   readonly access: ClientAccessPort;
   noEvict: boolean;
   noTouch: boolean;

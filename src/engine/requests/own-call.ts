@@ -11,10 +11,10 @@ import { type Author, type Disposition, type Done, Request, type Requester } fro
 /** `encoded` is valid during the call, and null if the request was returned unexecuted. `isFromHere`: this node has executed it. */
 type Replied = (encoded: Uint8Array | null, request: Request, isFromHere: boolean) => void;
 
-/** The requester of one command at a time. Until `user` is set, that runs with the node's own permissions. */
+/** The requester of one command at a time. Until `userId` is set, that runs with the node's own permissions. */
 export class OwnCall implements Requester {
   readonly reply = new ReplyBuffer();
-  user = "";
+  userId = "";
   noTouch = true;
   author: Author | null = null;
   isClosed = false;

@@ -31,8 +31,8 @@ export interface Author {
 export interface Requester {
   /** Where answers go, in the requester's protocol. Answers are written in the order of the requests. */
   readonly reply: Reply;
-  /** Whose permissions count. */
-  readonly user: string;
+  /** Whose permissions count (permissions/user-id.ts). */
+  readonly userId: string;
   /** Its reads are not noted as accesses (CLIENT NO-TOUCH). */
   readonly noTouch: boolean;
   /** Set if all changes that its requests make are those of one such client. */

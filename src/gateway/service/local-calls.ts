@@ -4,6 +4,7 @@
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Config } from "../../config/config.ts";
 import { errorReply } from "../../engine/slots/encoded-replies.ts";
+import { userNameOf } from "../../engine/permissions/user-id.ts";
 import { errors } from "../../resp/errors.ts";
 import { ReplyParser } from "../../resp/reply-parser.ts";
 import { encodeRequest } from "../../resp/request-encoder.ts";
@@ -69,7 +70,7 @@ export class LocalCalls {
       resume: () => undefined,
     });
     this.#clients.set(requestId, client);
-    client.access.assume(call.user);
+    client.access.assume(userNameOf(call.user));
     client.protocol = call.protocol;
     client.dbIndex = call.dbIndex;
     server.receive(client, encodeRequest(call.args));

@@ -6,6 +6,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { defaultUserName, type User, userNameProblem } from "../../engine/permissions/user.ts";
+import { findUser } from "../../engine/permissions/user-id.ts";
 import type { AccessControl } from "../../server/client/access-control.ts";
 import type { UserView } from "../protocol.ts";
 import { type Credential, credentialOf, credentialsOf, ticketLengthMax, type Tickets } from "./tickets.ts";
@@ -71,8 +72,8 @@ export class ProvenUsers {
   }
 
   /** Null unless the gateway may act as that user. */
-  user(name: string): User | null {
-    return this.#users.get(name) ?? null;
+  user(id: string): User | null {
+    return findUser(id, this.#users) ?? null;
   }
 
   /** Whether the gateway may act as a user that `isWanted`. */

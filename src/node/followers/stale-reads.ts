@@ -65,9 +65,9 @@ export class StaleReads {
     // The entry that frees a key may be long in coming; by its deadline the key is gone all the same.
     return keyspace.readAhead(nowMs, () => {
       if (keyspace.nextDeadlineMs <= nowMs && showsExpiredFields()) return false;
-      const { reply, noTouch, user } = requester;
+      const { reply, noTouch, userId } = requester;
       if (command.queriedIndex === undefined || queries === undefined)
-        stateMachine.read(request, reply, { nowMs, noTouch, user });
+        stateMachine.read(request, reply, { nowMs, noTouch, user: userId });
       else if (!queries.begin(request, nowMs)) {
         readBegan(requester);
         return "later";

@@ -4,6 +4,7 @@
 import { rulesAt } from "../../base/level-rules.ts";
 import { messageOf } from "../../base/message-of.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
+import { userNameOf } from "../../engine/permissions/user-id.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { transactionOf } from "../../engine/transactions/codec.ts";
@@ -57,7 +58,7 @@ export function namedCommand(
     name: isTransaction ? "EXEC" : escaped(found.fullName.toUpperCase().replace("|", " ")),
     key: key === undefined ? null : escaped(key),
     dbIndex,
-    user: caller.user === "" ? unnamed : escaped(caller.user),
+    user: caller.user === "" ? unnamed : escaped(userNameOf(caller.user)),
   };
 }
 

@@ -127,7 +127,7 @@ class OpenQuery implements Continuation {
   }
 
   attempt(nowMs: number): void {
-    const { noTouch, reply, user } = this.#request.requester;
+    const { noTouch, reply, userId: user } = this.#request.requester;
     this.#isContinued = false;
     this.obstacle = null;
     this.#queries.options.stateMachine.read(this.#request, reply, {

@@ -303,12 +303,12 @@ export class Reads {
   run(request: Request, nowMs: number): number {
     if (request.command.queriedIndex !== undefined)
       return this.queries.begin(request, nowMs) ? 0 : openQueryId;
-    const { reply, noTouch, user } = request.requester;
+    const { reply, noTouch, userId } = request.requester;
     const options = this.#readOptions;
     // The log's time ends a wait, and may be ahead of both the wall clock and the last entry.
     options.nowMs = request.command.waits?.(request.args) === true ? this.#time.nowMs() : nowMs;
     options.noTouch = noTouch;
-    options.user = user;
+    options.user = userId;
     return this.#stateMachine.read(request, reply, options);
   }
 

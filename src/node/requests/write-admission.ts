@@ -6,6 +6,7 @@ import { rulesAt } from "../../base/level-rules.ts";
 import { redis8Level } from "../../base/version.ts";
 import { nobody } from "../../engine/call.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
+import { userIdUnder } from "../../engine/permissions/user-id.ts";
 import { type Invocation, refusalOfCalls } from "../../engine/call-refusal.ts";
 import { type DataCommand, isBetweenNodes } from "../../engine/command.ts";
 import { keysOf } from "../../engine/keys-of.ts";
@@ -31,8 +32,8 @@ function namedCaller(user: string): Caller {
 /** Gives a write its caller for the log. Returns the error reply if the cluster's feature level does not have the command, else null. */
 export function admitWrite(request: Request, commands: CommandTable, level: number): string | null {
   const { command } = request;
-  const { user } = request.requester;
   const rules = rulesAt(level);
+  const user = userIdUnder(rules, request.requester.userId);
   const runsOthers = command.runsOthers === true;
   const isNamed = !runsOthers && rules.logsUsers && user !== defaultUserName && user !== "";
   const caller = isNamed ? namedCaller(user) : request.caller;
@@ -43,7 +44,7 @@ export function admitWrite(request: Request, commands: CommandTable, level: numb
   request.caller = !needsOwn
     ? caller
     : {
-        user: caller.user,
+        user: userIdUnder(rules, caller.user),
         noMemory: caller.noMemory,
         mayRunLong: caller.mayRunLong || mayRunLong,
         seesOneServer: caller.seesOneServer === true && rules.logsStandaloneClients,

@@ -12,6 +12,7 @@ import { ConnectionPool } from "../requests/connection-pool.ts";
 import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
 import { readBegan } from "../../engine/requests/pending-work.ts";
 import { callerOf, Request } from "../../engine/requests/request.ts";
+import { userIdUnder } from "../../engine/permissions/user-id.ts";
 
 export interface FollowerQueriesOptions extends CallingNode {
   readonly commands: CommandTable;
@@ -60,7 +61,7 @@ export class FollowerQueries {
       queryArgs(clusterId, {
         args,
         dbIndex: member.rules.indexesAllDatabases ? dbIndex : 0,
-        user: requester.user,
+        user: userIdUnder(member.rules, requester.userId),
         protocol: requester.reply.protocol,
       }),
       done,
@@ -78,7 +79,7 @@ export class FollowerQueries {
       done(isFromHere ? byteStringOf(encoded!) : null),
     );
     const request = new Request(requester, command, args, dbIndex, false);
-    requester.user = user;
+    requester.userId = user;
     requester.reply.protocol = protocol;
     if (command.runsOthers === true) request.caller = callerOf(user, request, false);
     const canAnswer = (): boolean =>

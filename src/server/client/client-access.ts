@@ -4,6 +4,7 @@
 import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { type Denial, deniedObjectOf } from "../../engine/permissions/permission.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
+import { userIdOf } from "../../engine/permissions/user-id.ts";
 import type { Call } from "../../engine/call.ts";
 import type { ReportedDenial } from "../../engine/call-report.ts";
 import type { ClientAccessPort, Login } from "../../engine/ports/client-port.ts";
@@ -26,8 +27,8 @@ export class ClientAccess implements ClientAccessPort {
   readonly #access: AccessControl;
   readonly #confirmation: LoginConfirmation;
   #identity = newcomer;
-  /** `User.creation` of the identity's user. */
-  #creation = "";
+  /** Of the identity's user, when it logged in. */
+  #userId = defaultUserName;
   /** It has given a password, or none was needed when it came. */
   #hasLoggedIn = false;
 
@@ -44,6 +45,10 @@ export class ClientAccess implements ClientAccessPort {
 
   get user(): string {
     return this.#identity === tokenHolder ? this.#access.tokenUser : this.#identity.user;
+  }
+
+  get userId(): string {
+    return this.#identity === tokenHolder ? this.#access.tokenUser : this.#userId;
   }
 
   get isNode(): boolean {
@@ -102,7 +107,8 @@ export class ClientAccess implements ClientAccessPort {
   #become(identity: ClientIdentity, hasLoggedIn: boolean): void {
     this.#identity = identity;
     this.#hasLoggedIn = hasLoggedIn;
-    this.#creation = this.#access.user(identity.user)?.creation ?? "";
+    const user = identity.isUser ? this.#access.user(identity.user) : undefined;
+    this.#userId = user === undefined ? identity.user : userIdOf(user);
     this.#confirmation.begin(hasLoggedIn && identity.isUser && !this.hasNewestUsers);
     this.#update();
   }
@@ -198,7 +204,7 @@ export class ClientAccess implements ClientAccessPort {
 
   get #isLoginValid(): boolean {
     const user = this.#access.user(this.#identity.user);
-    if (user === undefined || (user.creation !== "" && user.creation !== this.#creation)) return false;
+    if (user === undefined || (user.creation !== "" && userIdOf(user) !== this.#userId)) return false;
     if (this.#confirmation.isConfirmed) return true;
     return user.isEnabled && !(this.#identity === newcomer && this.#access.hasReplicatedPassword);
   }

@@ -153,6 +153,10 @@ export class Client implements ClientPort, Requester {
     return this.access.user;
   }
 
+  get userId(): string {
+    return this.access.userId;
+  }
+
   describe(): string {
     return describeClient(this, this.#host.clock.monotonicMs());
   }

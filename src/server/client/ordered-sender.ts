@@ -126,7 +126,7 @@ export class OrderedSender {
     for (const shardId of isWrite ? shardIds : []) node.remoteShards?.writesTo(client, shardId);
     this.#isInTransaction = true;
     coordinator.pipelines.submit({
-      user: client.user,
+      user: client.userId,
       protocol: client.protocol,
       calls,
       shardIds,

@@ -27,8 +27,8 @@ export class ShardQueue implements Requester {
     return this.#queues.client.inbox.author;
   }
 
-  get user(): string {
-    return this.#queues.client.user;
+  get userId(): string {
+    return this.#queues.client.userId;
   }
 
   get noTouch(): boolean {

@@ -256,7 +256,7 @@ export class ShardQueues {
     else if (this.#isClosing && this.#sender.isIdle) this.#close();
   }
 
-  /** The shards know a user by its name alone, so they would run the commands of a deleted user as a new one of that name. */
+  /** Below the rule `identifiesUsers`, the shards would run the commands of a deleted user as a new one of that name. */
   #refuseUnsent(): void {
     for (const place of this.#sender.unsent.splice(0)) place.answer = noAuth;
     if (!this.#isClosing) this.#deliver();

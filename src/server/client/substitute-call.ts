@@ -55,8 +55,8 @@ export class SubstituteCall implements Requester {
     return this.#client.inbox.author;
   }
 
-  get user(): string {
-    return this.#client.access.isOnlyNode ? "" : this.#client.user;
+  get userId(): string {
+    return this.#client.access.isOnlyNode ? "" : this.#client.userId;
   }
 
   get noTouch(): boolean {

@@ -4,6 +4,7 @@
 import type { GatewayRights } from "../../engine/shard-facts.ts";
 import { idOfKey } from "../../engine/slots/footprint.ts";
 import { type NamedKey, TextReader } from "../../engine/slots/text-lists.ts";
+import { userNameOf } from "../../engine/permissions/user-id.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { freeValue } from "../../values/pages/forkable.ts";
 import { readPiece } from "../key-copies.ts";
@@ -131,7 +132,7 @@ export function permitsFinish(args: readonly string[], rights: GatewayRights): b
 /** The calls of an ending run as the user of the part, which counts for scripts. */
 function mayDecide(id: string, { hasUser, keyspace, userName }: GatewayRights): boolean {
   const part = keyspace.shard?.transactions.prepared.get(id);
-  return hasUser && (part === undefined || userOfPart(part) === userName);
+  return hasUser && (part === undefined || userNameOf(userOfPart(part)) === userName);
 }
 
 function permitsEnding(ending: Ending, rights: GatewayRights): boolean {

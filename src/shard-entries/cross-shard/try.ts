@@ -4,6 +4,7 @@
 import { pipelinedScriptsLevel } from "../../base/version.ts";
 import { dataCommand } from "../../engine/command.ts";
 import type { TextReader } from "../../engine/slots/text-lists.ts";
+import { userNameOf } from "../../engine/permissions/user-id.ts";
 import { errors } from "../../resp/errors.ts";
 import { isReservation } from "../../shard-state/transactions.ts";
 import { requestWriter } from "./messages.ts";
@@ -50,7 +51,7 @@ export const tryCommand = dataCommand({
     const prepared = isReservation(id) ? undefined : keyspace.shard?.transactions.prepared.get(id);
     const part = prepared === undefined ? null : storedPartOf(id, prepared, keyspace.level);
     const { replies, stop }: Trial =
-      part?.isPipeline === true && part.caller.user === caller.user
+      part?.isPipeline === true && userNameOf(part.caller.user) === userNameOf(caller.user)
         ? tryPipeline(context, part, Number(args[1]))
         : { replies: [], stop: "state" };
     const numbers = [

@@ -11,7 +11,7 @@ import { recordHeaderBytes } from "../../../src/storage/log/record.ts";
 const commands = new CommandTable(allCommands);
 
 class TestRequester implements Requester {
-  readonly user = "default";
+  readonly userId = "default";
   readonly noTouch = false;
   readonly isClosed = false;
   readonly reply = noReply;

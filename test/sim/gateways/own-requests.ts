@@ -18,7 +18,7 @@ export function ownRequestsOf(whole, machine) {
     awaited(function attempt(done) {
       const call = new OwnCall((encoded) => done(byteStringOf(encoded)));
       const { command, isWrite } = commands.lookup(args);
-      call.user = user;
+      call.userId = user;
       if (!gateway.submitProxied(new Request(call, command, args, 0, isWrite)))
         whole.time.after(20, () => machine.run(() => attempt(done)));
     });

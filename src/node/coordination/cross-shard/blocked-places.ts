@@ -103,7 +103,7 @@ export class BlockedPlaces {
       : null;
     const args =
       id === null ? awaitArgs(awaited) : reserveArgs(id, this.#places.get(shardId)?.id ?? "", awaited);
-    const call = { shardId, args, dbIndex: keys[0]!.dbIndex, untilMs: Infinity, user: requester.user };
+    const call = { shardId, args, dbIndex: keys[0]!.dbIndex, untilMs: Infinity, user: requester.userId };
     const cancel = calls.ask(call, ({ reply }) => {
       place.signal = reply === integerReply(1) ? "ready" : "failed";
       if (place.signal === "ready") this.readyCount++;

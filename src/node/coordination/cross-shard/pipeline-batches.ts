@@ -79,7 +79,7 @@ export class PipelineBatches {
 
   constructor(sessionOf: (client: SessionClient) => Session) {
     this.#sessionOf = ({ protocol, user }) =>
-      sessionOf({ user, reply: { protocol }, noTouch: false, isClosed: false });
+      sessionOf({ userId: user, reply: { protocol }, noTouch: false, isClosed: false });
   }
 
   /** Transactions under way. */

@@ -24,7 +24,7 @@ import type { SliceScheduler } from "../../../base/slice-scheduler.ts";
 /** What a session needs to know of the client. */
 export interface SessionClient extends Pick<
   Requester,
-  "author" | "hasGone" | "isClosed" | "keep" | "noTouch" | "unblocking" | "user"
+  "author" | "hasGone" | "isClosed" | "keep" | "noTouch" | "unblocking" | "userId"
 > {
   readonly reply: { readonly protocol: 2 | 3 };
 }
@@ -64,9 +64,9 @@ const electionsAwaited = 2;
 export function callsOf({
   calls,
   reported,
-  requester: { author = null, user, noTouch },
+  requester: { author = null, userId, noTouch },
 }: Session): Pick<ShardCalls, "ask"> {
-  return { ask: (call, done) => calls.ask({ author, user, noTouch, reported, ...call }, done) };
+  return { ask: (call, done) => calls.ask({ author, user: userId, noTouch, reported, ...call }, done) };
 }
 
 /** Sends a call as the session's client, and waits for its outcome. */
@@ -86,7 +86,7 @@ export function askAll(session: Session, all: readonly ShardCall[]): Task<readon
 /** Sends a repeatable call to all shards, for an answer that can do without some: they get the time that an election takes. */
 export function askEveryShard(
   session: Session,
-  { args, user = session.requester.user }: Pick<ShardCall, "args" | "user">,
+  { args, user = session.requester.userId }: Pick<ShardCall, "args" | "user">,
 ): Task<readonly CallOutcome[]> {
   const untilMs = session.clock.monotonicMs() + electionsAwaited * session.config.get("election-timeout");
   return askAll(

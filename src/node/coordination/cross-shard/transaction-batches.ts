@@ -42,7 +42,7 @@ const scriptsMax = 32;
 /** Null unless the transaction splits by key or has scripts. Values that stay where they are for others would travel in a batch. */
 export function batchMemberOf(member: Omit<BatchMember, "kind" | "load">, plan: Plan): BatchMember | null {
   const { calls, listings, watched } = member.transaction;
-  const { author = null, noTouch, reply, user } = member.session.requester;
+  const { author = null, noTouch, reply, userId } = member.session.requester;
   const scriptCount = calls.filter(isScript).length;
   // For CLIENT TRACKING: a batch does not tell which member has changed a key, or which keys its scripts have read.
   const wantsReads = member.session.reported.report?.wantsReads === true;
@@ -58,7 +58,7 @@ export function batchMemberOf(member: Omit<BatchMember, "kind" | "load">, plan: 
   for (const { args } of calls) for (const { length } of args) bytes += length;
   return {
     ...member,
-    kind: `${plan.gathering === null} ${noTouch} ${reply.protocol} ${user}`,
+    kind: `${plan.gathering === null} ${noTouch} ${reply.protocol} ${userId}`,
     load: Math.max(1 / membersMax, calls.length / callsMax, scriptCount / scriptsMax, bytes / batchBytesMax),
   };
 }

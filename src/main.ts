@@ -1,7 +1,7 @@
 // The program: reads the command line and does what it asks for. `serve.ts` puts the server together.
 
 import type { Environment } from "./base/environment.ts";
-import { featureLevel, vlotCommit, vlotVersion } from "./base/version.ts";
+import { vlotCommit, vlotVersion } from "./base/version.ts";
 import { checkInstall, checkInstallCommand } from "./check-install.ts";
 import { checkRestart } from "./check-restart.ts";
 import { archive } from "./cli/archive/archive-command.ts";
@@ -249,11 +249,13 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
   }
 }
 
-function runRestartCheck([, running = "", ...argv]: readonly string[], surroundings: Surroundings): never {
+async function runRestartCheck(
+  [, running = "", ...argv]: readonly string[],
+  surroundings: Surroundings,
+): Promise<never> {
   const invocation = running.startsWith("{") ? parseArguments(argv, surroundings) : null;
   if (invocation?.kind !== "serve") throw usageError(`vlot ${checkCommand} is for internal use only`);
-  checkRestart(JSON.parse(running), argv, invocation.config);
-  console.log(String(featureLevel));
+  console.log(await checkRestart(JSON.parse(running), argv, invocation.config));
   process.exit(0);
 }
 

@@ -167,13 +167,24 @@ class NodeProcess {
     const disk = new SystemDisk();
     const directory = this.#config.get("dir");
     const bootId = platform.bootId(systemClock.wallMs());
+    const { services } = this.#process;
     return new ServingNode({
-      ...this.#process.services,
+      ...services,
       heartbeats: this.#makeHeartbeats(),
       restart: new NodeRestart({
         process: this.#process.restarted,
         logger: this.#logger,
-        clusterLevel: () => this.#serving.node.life.member?.level ?? 0,
+        node: () => {
+          const { node, server } = this.#serving;
+          return {
+            config: this.#config,
+            security: this.#security,
+            network: services.network,
+            life: node.life,
+            access: server.access,
+            port: server.port,
+          };
+        },
         phase: () => this.#restartPhase(),
       }),
       disk,

@@ -53,7 +53,7 @@ export interface NodeStatus extends Pick<NodeView, SharedField>, MemberKind, Cop
   readonly featureLevel: number | null;
   /** At which feature level the cluster runs, as far as it knows. */
   readonly clusterLevel: number | null;
-  /** Its `max-feature-level` keeps the cluster below what its build can do. */
+  /** A hold keeps the cluster below what its build can do. */
   readonly holdsLevel: boolean;
 }
 
@@ -278,9 +278,7 @@ function mixedNote(nodes: readonly NodeStatus[]): readonly string[] {
 function heldNote(nodes: readonly NodeStatus[]): readonly string[] {
   const names = nodes.filter(({ holdsLevel }) => holdsLevel).map(({ address }) => address);
   if (names.length === 0) return [];
-  return [
-    `The feature level is held. To release it, run CONFIG SET max-feature-level 0 on these nodes: ${names.join(", ")}`,
-  ];
+  return [`The feature level is held on ${names.join(", ")}. To release it, run: vlot restart --finalize`];
 }
 
 /** A line for each shard, numbered in the order of the view, and one for each slot migration. */

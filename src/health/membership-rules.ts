@@ -107,19 +107,18 @@ export function evenVoters(all: readonly NodeView[]): readonly Finding[] {
   ];
 }
 
-/** Nodes whose `max-feature-level` keeps the cluster below what their build can do. */
+/** Nodes on which a hold keeps the cluster below what their build can do. */
 export function levelHeld(nodes: readonly NodeView[]): readonly Finding[] {
   const holding = nodes.filter(({ heldLevel }) => heldLevel !== null);
   const [first] = holding;
   if (first === undefined) return [];
   return [
     {
-      // Manual: `The feature level is held` `max-feature-level` [keeps newer features off](upgrades.md#feature-levels).
+      // Manual: `The feature level is held` `vlot restart --hold` or `max-feature-level` [keeps newer features off](upgrades.md#feature-levels).
       severity: "hint",
-      text: `The feature level is held at ${first.heldLevel} by max-feature-level on ${addressesOf(holding)}: newer features are off.`,
-      advice:
-        "When you no longer need to roll back, remove the option from the configuration, and run this on each of those nodes:",
-      command: `${cliFor(first)} CONFIG SET max-feature-level 0`,
+      text: `The feature level is held at ${first.heldLevel} on ${addressesOf(holding)}: newer features are off.`,
+      advice: "When you no longer need to roll back, release it. That cannot be undone.",
+      command: `vlot restart ${first.address} --finalize`,
     },
   ];
 }

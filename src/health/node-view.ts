@@ -69,7 +69,7 @@ export interface NodeView extends MemberKind, CopiesView {
   /** Its option `processes`; null when its options are not known. */
   readonly processes: number | null;
   readonly version: string;
-  /** The cluster's feature level, if this node's `max-feature-level` keeps it from rising. */
+  /** The cluster's feature level, if a hold keeps it from rising. */
   readonly heldLevel: number | null;
   readonly term: number | null;
   readonly index: number | null;

@@ -86,7 +86,7 @@ function wordsOf({ name, values }: Flag): readonly string[] {
 }
 
 /** The options in which the node with index `at`, from 0, differs from the command line. */
-function ownOptions(config: Config, at: number): Map<string, string> {
+export function ownOptions(config: Config, at: number): Map<string, string> {
   const own = new Map<string, string>();
   for (const name of portOptions) if (config.get(name) !== 0) own.set(name, String(config.get(name) + at));
   const address = config.get("addr");

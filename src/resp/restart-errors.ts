@@ -5,6 +5,9 @@ export const restartErrors = {
   refused: (problem: string): string => `ERR cannot restart: ${problem}`,
   lowerLevel: (version: string, own: number, needed: number): string =>
     `ERR cannot restart: ${version} supports feature level ${own}, but the cluster has reached level ${needed}`,
+  newShardWhileHeld:
+    "ERR cannot restart: processes would add a shard above the held feature level. Undo that, or run vlot restart --finalize first",
+  changed: "ERR cannot restart: the options for its links have changed since the check",
   otherRun: "ERR another vlot restart has taken over",
   stopping: "ERR this node is shutting down",
 } as const;

@@ -79,6 +79,17 @@ function listenOn<Socket extends BoundSocket>(
   }
 }
 
+/** Whether the words of `bind` cover this IP address of the machine. */
+export function isBound(bind: readonly string[], address: string): boolean {
+  const wildcard = address.includes(":") ? "::" : "0.0.0.0";
+  return bind.some((word) => [address, wildcard].includes(hostnameOf(word.replace(/^-/, ""))));
+}
+
+/** Whether a word of `bind` is neither an IP address nor a wildcard. */
+export function isHostName(word: string): boolean {
+  return /[a-z]/i.test(word) && !word.includes(":");
+}
+
 function tcpPlace(hostname: string, port: number): string {
   return `TCP listening socket ${hostname}:${port}`;
 }

@@ -3,17 +3,12 @@
 import { silentLogger } from "../base/logger.ts";
 import type { Config } from "../config/config.ts";
 import { type BoundSocket, ListenError, listenOnAll } from "../server/bound-addresses.ts";
+import { tryPort } from "../server/restart/trial-sockets.ts";
 
 /** Listens on the addresses of `bind` for a moment. `ownPorts` are those of a running process, which will be free. */
 export function listenError(config: Config, port: number, ownPorts: readonly number[]): ListenError | null {
   const open = (hostname: string): BoundSocket => {
-    try {
-      Bun.listen({ hostname, port, socket: { data: () => undefined } }).stop(true);
-    } catch (error) {
-      // The system reports any other error first.
-      const isInUse = error instanceof Error && "code" in error && error.code === "EADDRINUSE";
-      if (!isInUse || !ownPorts.includes(port)) throw error;
-    }
+    tryPort(hostname, port, { ports: ownPorts });
     return { stop: () => undefined };
   };
   try {

@@ -8,7 +8,7 @@ import type { KeyPair } from "./certificate-files.ts";
 
 /** One use of a certificate. */
 export interface Use {
-  readonly keyPair: KeyPair;
+  readonly keyPair: Pick<KeyPair, "certFile" | "certificates">;
   readonly role: Role;
   /** The CAs, as PEM, against which other nodes verify it. Null if only clients see it: their CAs are not known here. */
   readonly authorities: readonly string[] | null;

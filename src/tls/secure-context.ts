@@ -102,7 +102,8 @@ function secureOptionsOf({ prefersOwnCiphers, sessionSeconds }: Omit<ContextOpti
   return (prefersOwnCiphers ? serverPreference : 0) | (sessionSeconds === 0 ? noTickets : 0);
 }
 
-function versionsIn(protocols: string): readonly TlsVersion[] {
+/** The versions that a value of `tls-protocols` allows. */
+export function versionsIn(protocols: string): readonly TlsVersion[] {
   const words = protocols.toLowerCase().split(/\s+/);
   const named = tlsVersions.filter((version) => words.includes(version.toLowerCase()));
   return named.length === 0 ? versionsDefault : named;

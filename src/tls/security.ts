@@ -90,6 +90,7 @@ const pollIntervalMs = 1000;
 const dayMs = 86_400_000;
 const warningDays = 30;
 
+/** One for each process. */
 export class Security {
   readonly #options: SecurityOptions;
   #materials: Materials | null = null;
@@ -150,6 +151,12 @@ export class Security {
   get reloadError(): string {
     this.#poll();
     return this.#problem;
+  }
+
+  /** The certificates in use: as a server, and with encrypted links also as a client. */
+  get uses(): readonly Use[] {
+    this.#poll();
+    return this.#materials?.uses ?? [];
   }
 
   /** For the HTTP ports; null without a certificate. */
@@ -362,6 +369,11 @@ export class Security {
         logger.warning(`The certificate in ${certFile} expires in ${days} days, on ${day}: replace the file`);
     }
   }
+}
+
+/** `Security.uses` of a process that starts with `config`. Throws CertificateError. */
+export function usesOf(config: Config): readonly Use[] {
+  return materialsOf((name) => config.get(name))?.uses ?? [];
 }
 
 function dayOf(wallMs: number): string {

@@ -43,9 +43,11 @@ function stepFor(nodes, run = {}) {
     checked,
     begun: new Map(),
     memberCount: 0,
+    held: null,
     ...run,
   });
-  const detail = step.nodes?.map(({ address }) => address).join() ?? step.subject ?? step.reason;
+  const detail =
+    step.nodes?.map(({ address }) => address).join() ?? step.node?.address ?? step.subject ?? step.reason;
   return `${step.kind} ${detail ?? ""}`.trim();
 }
 
@@ -117,4 +119,13 @@ test("nodes without the command are named, with the manual steps", () => {
   expect(stepFor([node("a", old), node("b"), node("c", old)])).toMatch(
     /^refuse .*0\.18.*: a, c\.\n[^]*SIGTERM/,
   );
+});
+
+test("with --hold, each shard records the hold as soon as one of its nodes can", () => {
+  const old = ["b", "c"].map((name) => node(name, { status: { level: "" } }));
+  const held = new Set();
+  expect(stepFor([node("a", { status: { level: "" } }), ...old], { held })).toBe("restart a");
+  const mixed = [node("a", { status: { ...restarted.status, level: "18" } }), ...old];
+  expect(stepFor(mixed, { held })).toBe("hold a");
+  expect(stepFor(mixed, { held: held.add("a") })).toBe("restart b");
 });

@@ -152,6 +152,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     rooms: [
       "base",
       ...platform,
+      "platform/own-addresses.ts",
       "config",
       "resp",
       "keyspace",

@@ -13,6 +13,8 @@ export interface RestartRun {
   readonly checked: ReadonlyMap<string, string>;
   /** By address, the process that has been told to restart. */
   readonly begun: ReadonlyMap<string, string>;
+  /** With `--hold`, the addresses of the nodes that have recorded the hold in their shards; otherwise null. */
+  readonly held: ReadonlySet<string> | null;
   /** The number of members when the last restart began. */
   readonly memberCount: number;
 }
@@ -23,6 +25,7 @@ export type RestartStep =
   /** `isLoading`: the node works by itself, which may take any time. */
   | { readonly kind: "wait"; readonly subject: string; readonly reason: string; readonly isLoading?: boolean }
   | { readonly kind: "check"; readonly nodes: readonly SurveyedNode[] }
+  | { readonly kind: "hold"; readonly node: SurveyedNode }
   /** The nodes of one process. */
   | { readonly kind: "restart"; readonly nodes: readonly SurveyedNode[] };
 
@@ -48,6 +51,9 @@ export function nextStep(nodes: readonly SurveyedNode[], run: RestartRun): Resta
   const unchecked = pending.filter((node) => !isChecked(node, run));
   if (unchecked.length > 0) return { kind: "check", nodes: unchecked };
 
+  const holder = nextHolder(nodes, run);
+  if (holder !== undefined) return { kind: "hold", node: holder };
+
   const unready = nodes.filter(({ status }) => status?.phase !== "ready");
   processes.sort((a, b) => leaderCount(a) - leaderCount(b) || a[0]!.address.localeCompare(b[0]!.address));
   const turn = nextTurn(processes, unready);
@@ -55,6 +61,16 @@ export function nextStep(nodes: readonly SurveyedNode[], run: RestartRun): Resta
   if (turn.kind === "wait") return waitFor(turn.unready[0]!);
   const others = nodes.filter((node) => !turn.group.includes(node));
   return missingLinkAmong(others) ?? { kind: "restart", nodes: turn.group };
+}
+
+/** Neither 0.18 nor a witness can record the hold. The first upgraded data node of a shard does, while the others still keep the level from rising. */
+function nextHolder(nodes: readonly SurveyedNode[], { held }: RestartRun): SurveyedNode | undefined {
+  if (held === null) return undefined;
+  const done = new Set(nodes.flatMap(({ address, shard }) => (held.has(address) ? shard : [])));
+  return nodes.find(
+    ({ isWitness, shard, status }) =>
+      !isWitness && !done.has(shard) && status?.phase === "ready" && status.level !== "",
+  );
 }
 
 function waitFor({ address, status, problem }: SurveyedNode): RestartStep {
@@ -76,7 +92,7 @@ function oldVersionsIn(nodes: readonly SurveyedNode[]): string | null {
 }
 
 /** Later, a node that is starting may refuse the login for a moment. */
-function startRefusal(nodes: readonly SurveyedNode[]): string | null {
+export function startRefusal(nodes: readonly SurveyedNode[]): string | null {
   const denied = nodes.find(({ problem }) => /^(NOAUTH|NOPERM|WRONGPASS|DENIED) /.test(problem));
   if (denied !== undefined)
     return `${denied.address}: ${denied.problem}\nA restart needs an administrator: give --token, or the --user and --password of a user with +@admin +@dangerous.`;

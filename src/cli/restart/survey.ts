@@ -10,7 +10,7 @@ import { askNode, type Unanswered } from "../ask-node.ts";
 import { addressArgument } from "../flags.ts";
 import { clusterPoller } from "../polled-cluster.ts";
 
-export interface SurveyedNode extends Pick<NodeView, "address" | "isVoter" | "role"> {
+export interface SurveyedNode extends Pick<NodeView, "address" | "isVoter" | "isWitness" | "role"> {
   /** The same number for the members of one shard. */
   readonly shard: number;
   /** Null if the node does not tell it; then `problem` says why. */
@@ -55,14 +55,14 @@ export class Surveyor {
   }
 
   async #surveyNode(node: NodeView, members: readonly NodeView[], shard: number): Promise<SurveyedNode> {
-    const { address, isVoter, role, problem, unlinkedIds } = node;
+    const { address, isVoter, isWitness, role, problem, unlinkedIds } = node;
     const reply =
       problem === null
         ? await askNode(addressArgument(address), this.#login, ["RAFT.RESTART", "STATE"])
         : null;
     const unlinked = members.filter((other) => other.isVoter && unlinkedIds.includes(other.id ?? 0));
     return {
-      ...{ address, isVoter, role, shard },
+      ...{ address, isVoter, isWitness, role, shard },
       status: reply?.kind === "array" ? statusIn(optionsIn(reply)) : null,
       problem: problem ?? failureIn(reply) ?? "",
       unlinked: unlinked.map((other) => other.address),
@@ -85,5 +85,8 @@ function statusIn(fields: ReadonlyMap<string, string>): RestartStatus {
     restartedBy: field("restartedBy"),
     phase: (["loading", "ready", "stopping"] as const).find((name) => name === field("phase")) ?? "unready",
     text: field("text"),
+    level: field("level"),
+    buildLevel: field("buildLevel"),
+    heldBy: field("heldBy"),
   };
 }

@@ -1,12 +1,16 @@
 // The restart of this node's process, as RAFT.RESTART sees it. A *run* is one execution of `vlot restart`, named by a random id.
 
+import type { NodeLinks } from "./restart-links.ts";
+
 export interface RestartPort {
   readonly status: RestartStatus;
+  /** Of the last `check`. Null if that has failed, or its executable does not tell its options. */
+  readonly links: NodeLinks | null;
   /** Checks the executable and the options on the disk. From now on, only `run` may restart the node. */
   check(run: string, done: (result: CheckResult) => void): void;
   /** Checks them again, and begins the restart. `done` gets the error reply, or null. Does nothing if `run` has restarted the node already. */
   begin(run: string, done: (error: string | null) => void): void;
-  /** Lets the feature level rise. */
+  /** Ends the hold on the feature level that this process has had since its restart. */
   finish(): void;
 }
 
@@ -23,6 +27,11 @@ export interface RestartStatus {
   readonly phase: "loading" | "unready" | "ready" | "stopping";
   /** The phase for people. */
   readonly text: string;
+  /** The feature level of the shard, and the highest of the running build. 0.18 tells neither, and has no HOLD, RELEASE and LINKS. */
+  readonly level: string;
+  readonly buildLevel: string;
+  /** `option`: this node's `max-feature-level` holds the level. Otherwise `cluster` after HOLD, or "". */
+  readonly heldBy: string;
 }
 
 /** The version of the executable on the disk, or the error reply. */

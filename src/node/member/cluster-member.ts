@@ -55,6 +55,7 @@ import {
   newTransport,
   newUnheardAnswers,
 } from "./member-parts.ts";
+import { isLevelHeld } from "../../keyspace/level-hold.ts";
 import { allowedLevel } from "../membership/feature-level.ts";
 import { MemberReactions } from "./member-reactions.ts";
 import { RoleAnnouncer } from "./role-announcer.ts";
@@ -408,7 +409,14 @@ export class ClusterMember {
 
   /** As `RaftStatus.holdsLevel`. */
   get holdsLevel(): boolean {
-    return Math.max(this.level, allowedLevel(this.#options)) < this.#options.featureLevel;
+    return (
+      Math.max(this.level, this.hasLevelHold ? 0 : allowedLevel(this.#options)) < this.#options.featureLevel
+    );
+  }
+
+  /** The applied state has the hold of `vlot restart --hold`. */
+  get hasLevelHold(): boolean {
+    return isLevelHeld(this.replica.stateMachine.keyspace.settings, this.level);
   }
 
   memberOf(id: NodeId): Member | undefined {

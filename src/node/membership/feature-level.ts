@@ -2,7 +2,7 @@
 // of its members, and the leader raises the level once the last member has been upgraded.
 //
 // A member with `max-feature-level` opens its control links as a build of that level would. So it holds the cluster at that level
-// under any leader, and nothing about the hold enters the log.
+// under any leader, and nothing about the hold enters the log. The other kind of hold is replicated (keyspace/level-hold.ts).
 
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
@@ -27,6 +27,9 @@ export interface LevelRaiser {
   readonly level: number;
   readonly raft: Raft;
   readonly transport: Transport;
+  readonly hasCurrentLeader: boolean;
+  readonly hasLevelHold: boolean;
+  readonly witness: object | null;
   settle(): void;
 }
 
@@ -40,6 +43,8 @@ export function raiseLevel(member: LevelRaiser, options: LevelOptions): void {
   if (member.level >= featureLevel) return;
   // A leader does not reopen its links: its followers would take the disconnect for its failure.
   if (raft.role !== "leader") return transport.renewOffers();
+  // Only a leader that has applied all earlier entries knows that there is no hold.
+  if (member.witness !== null || !member.hasCurrentLeader || member.hasLevelHold) return;
   let level = allowedLevel(options);
   for (const { id } of raft.membership.members)
     if (id !== member.id) level = Math.min(level, transport.levelOf(id) ?? 0);

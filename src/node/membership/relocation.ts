@@ -87,6 +87,11 @@ export class Relocation {
     return this.#listed === null ? null : (this.#announced ??= this.#addressAfter(this.#listed));
   }
 
+  /** Where this node was when it joined. */
+  get originalAddress(): Address {
+    return this.#options.identity.address;
+  }
+
   /** The cluster does not list this node's address yet. */
   get isMoving(): boolean {
     return this.#wanted !== "";

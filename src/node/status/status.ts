@@ -129,7 +129,7 @@ export interface RaftStatus {
   readonly outdatedShards: number | null;
   /** What every member can do (base/version.ts); 0 before INIT and JOIN. */
   readonly clusterLevel: number;
-  /** This node's `max-feature-level` keeps the cluster below what its build can do. */
+  /** `vlot restart --hold` or this node's `max-feature-level` keeps the cluster below what its build can do. */
   readonly holdsLevel: boolean;
   readonly nodeCount: number;
   readonly votingNodeCount: number;

@@ -156,7 +156,10 @@ export const vlotSections = [
         "The highest [feature level](upgrades.md#feature-levels) of this node, and the level in force.",
         "raft_feature_level raft_cluster_feature_level",
       ],
-      ["`yes` if this node's `max-feature-level` holds the level.", "raft_feature_level_held"],
+      [
+        "`yes` if `vlot restart --hold` or this node's `max-feature-level` holds the level.",
+        "raft_feature_level_held",
+      ],
       [
         "On a leader: the other shards that lack its newest [users and functions](sharding.md#users-and-functions).",
         "raft_outdated_shards",

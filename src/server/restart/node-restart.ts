@@ -1,13 +1,20 @@
 // A node's side of `vlot restart`. The run that has checked the node last is the only one that may restart it. A run checks all nodes
 // before it restarts any, so two runs cannot stop two nodes at the same time.
 
+import { resolve } from "node:path";
 import { utf8Of } from "../../base/byte-strings.ts";
 import type { Logger } from "../../base/logger.ts";
-import { vlotCommit, vlotVersion } from "../../base/version.ts";
-import { restartState } from "../../config/restart-state.ts";
+import { featureLevel, vlotCommit, vlotVersion } from "../../base/version.ts";
+import { Config } from "../../config/config.ts";
+import { options as optionRows } from "../../config/options.ts";
+import { isHeldByRestart, restartState } from "../../config/restart-state.ts";
+import type { NodeLinks } from "../../engine/ports/restart-links.ts";
 import type { CheckResult, RestartPort, RestartStatus } from "../../engine/ports/restart-port.ts";
+import { allowedLevel } from "../../node/membership/feature-level.ts";
 import { restartErrors } from "../../resp/restart-errors.ts";
-import type { Checked } from "./own-executable.ts";
+import { CertificateError } from "../../tls/certificate-files.ts";
+import { linksOf, type RunningNode } from "./link-ends.ts";
+import type { Checked, NextNode } from "./own-executable.ts";
 
 /** The process that a restart replaces: the node's own, or its host. */
 export interface RestartedProcess {
@@ -24,11 +31,14 @@ export interface RestartedProcess {
 export interface NodeRestartOptions {
   readonly process: RestartedProcess;
   readonly logger: Logger;
-  readonly clusterLevel: () => number;
+  readonly node: () => RunningNode;
   readonly phase: () => Pick<RestartStatus, "phase" | "text">;
 }
 
+type Verdict = CheckResult & { readonly links: NodeLinks | null };
+
 export class NodeRestart implements RestartPort {
+  links: NodeLinks | null = null;
   readonly #options: NodeRestartOptions;
   readonly #restartedBy = restartState()?.run ?? "";
   #checkedBy = "";
@@ -38,26 +48,38 @@ export class NodeRestart implements RestartPort {
   }
 
   get status(): RestartStatus {
+    const { config, life } = this.#options.node();
+    const level = life.member?.level ?? 0;
+    const isHeldByOption =
+      Math.max(level, allowedLevel({ config, featureLevel })) < featureLevel &&
+      !isHeldByRestart(config, "max-feature-level");
     return {
       process: this.#options.process.id,
       version: `vlot ${vlotVersion} (${vlotCommit})`,
       checkedBy: this.#checkedBy,
       restartedBy: this.#restartedBy,
       ...this.#options.phase(),
+      level: String(level),
+      buildLevel: String(featureLevel),
+      heldBy: isHeldByOption ? "option" : life.member?.hasLevelHold === true ? "cluster" : "",
     };
   }
 
   check(run: string, done: (result: CheckResult) => void): void {
     this.#checkedBy = run;
-    void this.#check().then(done);
+    void this.#check(run).then((result) => {
+      if (run === this.#checkedBy) this.links = result.links;
+      done(result);
+    });
   }
 
   begin(run: string, done: (error: string | null) => void): void {
     if (run === this.#restartedBy) return done(null);
     const { phase, process } = this.#options;
-    void this.#check().then((result) => {
+    void this.#check(run).then((result) => {
       if (run !== this.#checkedBy) return done(restartErrors.otherRun);
       if ("error" in result) return done(result.error);
+      if (linkOptionsIn(result.links) !== linkOptionsIn(this.links)) return done(restartErrors.changed);
       if (phase().phase === "stopping") return done(restartErrors.stopping);
       done(null);
       process.begin(run);
@@ -68,16 +90,44 @@ export class NodeRestart implements RestartPort {
     this.#options.process.finish();
   }
 
-  async #check(): Promise<CheckResult> {
-    const { clusterLevel, logger, process } = this.#options;
-    const checked = await process.check();
-    if (!("problem" in checked) && checked.featureLevel >= clusterLevel())
-      return { version: checked.version };
-    const error =
-      "problem" in checked
-        ? restartErrors.refused(checked.problem)
-        : restartErrors.lowerLevel(checked.version, checked.featureLevel, clusterLevel());
-    logger.warning(`Refused vlot restart: ${error.replace(/^ERR cannot restart: /, "")}`);
-    return { error: utf8Of(error) };
+  async #check(run: string): Promise<Verdict> {
+    const checked = await this.#options.process.check();
+    if ("problem" in checked) return this.#refuse(restartErrors.refused(checked.problem));
+    const { nodes, version } = checked;
+    const node = this.#options.node();
+    const level = node.life.member?.level ?? 0;
+    if (!(checked.featureLevel >= level))
+      return this.#refuse(restartErrors.lowerLevel(version, checked.featureLevel, level));
+    if (
+      nodes.length > node.config.get("processes") &&
+      level < checked.featureLevel &&
+      this.status.heldBy === "cluster"
+    )
+      return this.#refuse(restartErrors.newShardWhileHeld);
+    const next = nodes.find(({ directory }) => directory === resolve(node.config.get("dir")));
+    try {
+      return { version, links: next === undefined ? null : await linksOf(node, configOf(next), run) };
+    } catch (error) {
+      if (!(error instanceof CertificateError)) throw error;
+      return this.#refuse(restartErrors.refused(error.message));
+    }
   }
+
+  #refuse(error: string): Verdict {
+    this.#options.logger.warning(`Refused vlot restart: ${error.replace(/^ERR cannot restart: /, "")}`);
+    return { error: utf8Of(error), links: null };
+  }
+}
+
+/** An option that only the other version has, or a value that only it can read, is left out. */
+function configOf({ options }: NextNode): Config {
+  const config = new Config();
+  for (const row of optionRows)
+    config.load(row.name, options[row.name] ?? row.default, { kind: "file", detail: "vlot restart" });
+  return config;
+}
+
+/** What has to stay as the run has compared it with the other nodes. Users may change meanwhile. */
+function linkOptionsIn(links: NodeLinks | null): string {
+  return JSON.stringify([{ ...links?.next, acceptedLogins: [] }, links?.addressProblem]);
 }

@@ -6,6 +6,7 @@
 //   vlot --version
 //   vlot check-restart RUNNING ARGUMENTS...      prints its feature level; RUNNING is a `RunningOptions` as JSON
 //
+// With `wantsNodes`, a second line has the `NextNode`s, as JSON in base64.
 // Both ends can be of different versions, so fields may only be added.
 
 import { realpathSync } from "node:fs";
@@ -27,11 +28,23 @@ export interface RunningOptions {
   readonly role: string;
   /** The TCP ports on which it listens, or its nodes do. */
   readonly ports: readonly number[];
+  /** 0.18 gives none of these. */
+  readonly bind?: readonly string[];
+  readonly unixSocket?: string;
+  readonly wantsNodes?: true;
 }
 
-/** The new executable, or why it cannot take over. `version` is as `--version` prints it. */
+/** A node that the new executable would run. */
+export interface NextNode {
+  readonly directory: string;
+  /** The texts of all its options, by name. */
+  readonly options: Readonly<Record<string, string>>;
+}
+
+/** The new executable, or why it cannot take over. `version` is as `--version` prints it. 0.18 tells no `nodes`. */
 export type Checked =
-  { readonly version: string; readonly featureLevel: number } | { readonly problem: string };
+  | { readonly version: string; readonly featureLevel: number; readonly nodes: readonly NextNode[] }
+  | { readonly problem: string };
 
 export interface OwnExecutableOptions {
   /** The command line as the program received it. */
@@ -74,7 +87,10 @@ export class OwnExecutable {
     const level = await this.#run([checkCommand, JSON.stringify(runningOptionsOf(config)), ...argv]);
     if ("failure" in level)
       return { problem: `${version.output} refuses the configuration: ${level.failure}` };
-    return { version: version.output, featureLevel: Number(level.output) };
+    const [number, encoded] = level.output.split("\n");
+    const nodes =
+      orNull(() => JSON.parse(Buffer.from(encoded ?? "", "base64").toString()), SyntaxError) ?? [];
+    return { version: version.output, featureLevel: Number(number), nodes };
   }
 
   /** Does not return. If the file has become unusable since the check, the running executable starts again. */
@@ -121,12 +137,24 @@ export class OwnExecutable {
 }
 
 /** Those of a process that runs with `config`. */
-export function runningOptionsOf(config: Config): RunningOptions {
-  const firsts = (["port", "tls-port", "metrics-port", "http-port"] as const).map((name) => config.get(name));
-  const ports = firsts
-    .filter((first) => first !== 0)
-    .flatMap((first) => Array.from({ length: config.get("processes") }, (_, at) => first + at));
-  return { dir: resolve(config.get("dir")), role: config.get("role"), ports };
+export function runningOptionsOf(config: Config): Required<RunningOptions> {
+  return {
+    dir: resolve(config.get("dir")),
+    role: config.get("role"),
+    ports: portsOf(config).flatMap((first) =>
+      Array.from({ length: config.get("processes") }, (_, at) => first + at),
+    ),
+    bind: config.get("bind"),
+    unixSocket: config.get("unixsocket"),
+    wantsNodes: true,
+  };
+}
+
+/** The TCP ports of one node. */
+export function portsOf(config: Config): readonly number[] {
+  return (["port", "tls-port", "metrics-port", "http-port"] as const)
+    .map((name) => config.get(name))
+    .filter((port) => port !== 0);
 }
 
 /** Symbolic links are kept, because an upgrade may point one to another file. */

@@ -41,7 +41,7 @@ if (redisCliPath !== null)
     expect(await site.ask(first, "CONFIG", "SET", "script-max-steps", "20000000")).toBe("OK");
     for (const node of nodes) expect(await site.ask(node, "SAVE")).toBe("OK");
     expect((await site.vlot("status", first.address, "--tls")).output).toContain(
-      `CONFIG SET max-feature-level 0 on these nodes: ${second.address}\n`,
+      `The feature level is held on ${second.address}. `,
     );
     expect((await site.vlot("doctor", first.address, "--tls")).output).toContain(`is held at ${level}`);
 

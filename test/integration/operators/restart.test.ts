@@ -56,6 +56,13 @@ async function restart(place, node, ...flags) {
   return output;
 }
 
+/** Sends SIGHUP more often than a start takes, until `work` is done. */
+function underHangUps(node, work) {
+  const timer = setInterval(() => node.isRunning && process.kill(node.pid, "SIGHUP"), 20);
+  const death = node.exited.then(() => `the node has ended with ${node.ending}`);
+  return Promise.race([work, death]).finally(() => clearInterval(timer));
+}
+
 scenario("a node keeps running unless the user, the executable and the options are right", async (place) => {
   const [port, busyPort] = freePorts(2);
   const busy = Bun.listen({ hostname: "127.0.0.1", port: busyPort, socket: { data() {} } });
@@ -94,15 +101,17 @@ scenario("a node keeps running unless the user, the executable and the options a
     ["maxclient 77", /line 1: unknown option 'maxclient'/],
     ["role gateway", /refuses the configuration/],
     [`metrics-port ${busyPort}`, /EADDRINUSE/],
+    [`http-port ${port}`, /different values/],
+    [`unixsocket ${place.folder}`, /Unix listening socket/],
   ]) {
     writeOptions(place, text);
     await expectRefusal(reason);
   }
-  writeOptions(place, "maxclients 77");
+  writeOptions(place, "maxclients 77\nlogfile /dev/stdout");
   expect(await node.ask("RAFT.RESTART", "BEGIN", "unchecked")).toContain("another vlot restart");
   expect(await fieldOf([node], "run_id")).toEqual(runId);
 
-  expect(await restart(place, node, ...forced)).toContain("Restarted 1 node");
+  expect(await underHangUps(node, restart(place, node, ...forced))).toContain("Restarted 1 node");
   const asked = await runVlot(place, ["cli", node.address, "--token", token, "CONFIG", "GET", "maxclients"]);
   expect([asked.output, await node.ask("GET", "key")]).toEqual(["maxclients\n77\n", "value"]);
   expect([node.isRunning, notified.has("STOPPING=1")]).toEqual([true, false]);
@@ -195,7 +204,7 @@ long(scenario)("the shards of three machines serve through a restart, machine by
   const counters = new ExactCounters(place, await startGateway(place, hosts));
   await counters.more();
   writeOptions(place, "processes 2\nmaxclients 77");
-  const output = await restart(place, hosts[0]);
+  const output = await underHangUps(hosts[0], restart(place, hosts[0]));
   expect(output.match(/^\[\d\/6\]/gm)).toEqual(["[2/6]", "[4/6]", "[6/6]"]);
   await counters.verify();
   for (let port = first; port < first + 6; port++)

@@ -240,3 +240,37 @@ if (hasCommit(releasedCommits.level17))
       expect(await shell("find /usr/local/bin /usr/local/lib -maxdepth 1 -name 'vlot*'")).toBe("");
     },
   );
+
+if (hasCommit(releasedCommits.level18))
+  longest(systemdScenario)(
+    "under systemd, a gateway keeps a new token and the members, and 0.18 starts with its files",
+    async (place) => {
+      expect(await built()).toBe(0);
+      const shared = join(place.folder, "shared");
+      cpSync(release, shared, { recursive: true });
+      cpSync(executableOf(releasedCommits.level18), join(shared, "vlot-0.18"));
+      const { machines } = await Lan.make(place, 2);
+      const [node, app] = await Promise.all(machines.map((machine) => bootSystemd(place, machine, shared)));
+      const [script, cli] = ["sh /mnt/install.sh --from /mnt", "vlot cli redis://:secret@127.0.0.1"];
+      await node(`VLOT_REQUIREPASS=secret VLOT_CLUSTER_PASSWORD=links ${script} --init; ${cli} SET key value
+      ${cli} ACL SETUSER gateway on '>own' +raft.gateway`);
+      await app(
+        `VLOT_GATEWAY_PASSWORD=own ${script} --role gateway --gateway-user gateway --join ${machines[0].host}`,
+      );
+      const serves = () => until("a read", async () => (await app(`${cli} GET key`)) === "value\n");
+      await serves();
+      await until("the members", () => app(`grep shardId /var/lib/vlot-gateway/gateway-members`));
+
+      const token = newToken();
+      await node(`${cli} CONFIG SET cluster-token ${token}`);
+      const ofGateway = (await node(`vlot token --gateway 127.0.0.1 --token ${token}`)).trim();
+      await app(`${cli} CONFIG SET gateway-token ${ofGateway}; ${cli} CONFIG REWRITE`);
+      expect(await app("stat -c %a /etc/vlot/gateway.conf")).toBe("600\n");
+      await node(`${cli} CONFIG SET cluster-password ''; ${cli} ACL DELUSER gateway`);
+      await app("systemctl restart vlot-gateway");
+      await serves();
+      await app("cp -f /mnt/vlot-0.18 /usr/local/lib/vlot/bin/vlot; systemctl restart vlot-gateway");
+      await serves();
+      await app(`${script} --purge; [ ! -e /var/lib/vlot-gateway ]`);
+    },
+  );

@@ -26,6 +26,22 @@ interface Story {
   readonly isLongest?: true;
 }
 
+const secretSteps: readonly Step[] = [
+  "connect#set-up-a-gateway",
+  on(["m1"], "vlot cli m1 MSET a 1 b 2"),
+  "secrets#change-a-password",
+  expectNewPasswords,
+  on(["m2", "m3"], "rm /etc/vlot/cluster-token"),
+  "secrets#a-lost-token",
+  "secrets#replace-a-gateways-token",
+  expectNewPasswords,
+  on(["m1"], "cp /etc/vlot/cluster-token leaked"),
+  "secrets#a-leaked-token",
+  on(["m1"], "vlot cli m2 --token-file leaked PING 2>&1 | grep 'another cluster-token'"),
+  on(["app"], "systemctl restart vlot-gateway && grep 10.1.0.3 /var/lib/vlot-gateway/gateway-members"),
+  expectNewPasswords,
+];
+
 const stories: readonly Story[] = [
   {
     title: "a cluster takes over from a Redis, has faults, and grows",
@@ -115,6 +131,12 @@ const stories: readonly Story[] = [
   {
     title: "a single machine is uninstalled, and becomes one of two beside a witness",
     steps: ["install#a-single-machine", "install#uninstall", "two-machines#start-the-cluster"],
+  },
+  { title: "passwords and tokens are replaced", steps: ["three-machines#start-the-cluster", ...secretSteps] },
+  {
+    title: "passwords and tokens of two shards are replaced",
+    isLongest: true,
+    steps: [startTwoShards, ...secretSteps],
   },
 ];
 
@@ -233,6 +255,17 @@ function lossOfTwoMachines(shardCount: number, keyCount: number): readonly Step[
     // This machine has only copied the settings of the archive.
     (site) => untilRuns(site, "m4", `vlot restore --dry-run | grep ' ${keyCount} key'`),
   ];
+}
+
+async function expectNewPasswords(site: Site): Promise<void> {
+  for (const host of ["127.0.0.1", "m3"])
+    for (const [user, old] of [
+      ["shop", "shop-secret"],
+      ["default", "secret"],
+    ]) {
+      await untilRuns(site, "app", `[ "$(vlot cli redis://${user}:new-${old}@${host} EXISTS a b)" = 2 ]`);
+      await on(["app"], `vlot cli redis://${user}:${old}@${host} PING 2>&1 | grep WRONGPASS`)(site);
+    }
 }
 
 async function startOldRedis(site: Site): Promise<void> {

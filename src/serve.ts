@@ -185,6 +185,7 @@ class NodeProcess {
             port: server.port,
           };
         },
+        loadAgain: this.#options.loadAgain,
         phase: () => this.#restartPhase(),
       }),
       disk,

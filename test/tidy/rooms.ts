@@ -296,7 +296,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   "serve-gateway.ts": { rooms: [...all, "server-process.ts", "serving-gateway.ts"], modules: [] },
   "check-install.ts": { rooms: [...all, "cli", "setup", "check-restart.ts"], modules: ["node:*"] },
   "check-restart.ts": {
-    rooms: [...all, "host", "setup", "serve.ts", "server-process.ts"],
+    rooms: [...all, "host", "serve.ts", "server-process.ts"],
     modules: ["node:*"],
   },
   "main.ts": {

@@ -4,10 +4,14 @@
 import { resolve } from "node:path";
 import { utf8Of } from "../../base/byte-strings.ts";
 import type { Logger } from "../../base/logger.ts";
+import { orNull } from "../../base/or-null.ts";
 import { featureLevel, vlotCommit, vlotVersion } from "../../base/version.ts";
+import { copiedNames } from "../../config/apply-copied.ts";
+import { ConfigError } from "../../config/config-error.ts";
 import { Config } from "../../config/config.ts";
 import { options as optionRows } from "../../config/options.ts";
 import { isHeldByRestart, restartState } from "../../config/restart-state.ts";
+import { startFiles } from "../../config/start-files.ts";
 import type { NodeLinks } from "../../engine/ports/restart-links.ts";
 import type { CheckResult, RestartPort, RestartStatus } from "../../engine/ports/restart-port.ts";
 import { allowedLevel } from "../../node/membership/feature-level.ts";
@@ -32,6 +36,8 @@ export interface NodeRestartOptions {
   readonly process: RestartedProcess;
   readonly logger: Logger;
   readonly node: () => RunningNode;
+  /** As in `ServeOptions`. */
+  readonly loadAgain: () => Config;
   readonly phase: () => Pick<RestartStatus, "phase" | "text">;
 }
 
@@ -104,6 +110,9 @@ export class NodeRestart implements RestartPort {
       this.status.heldBy === "cluster"
     )
       return this.#refuse(restartErrors.newShardWhileHeld);
+    // 0.18 would start without them, and so perhaps without a password.
+    const lost = nodes.length === 0 ? this.#copiedNames() : [];
+    if (lost.length > 0) return this.#refuse(restartErrors.copiedOptions(version, lost.join(", ")));
     const next = nodes.find(({ directory }) => directory === resolve(node.config.get("dir")));
     try {
       return { version, links: next === undefined ? null : await linksOf(node, configOf(next), run) };
@@ -111,6 +120,12 @@ export class NodeRestart implements RestartPort {
       if (!(error instanceof CertificateError)) throw error;
       return this.#refuse(restartErrors.refused(error.message));
     }
+  }
+
+  /** The options that the node has copied from its cluster, and that its files do not set now. */
+  #copiedNames(): readonly string[] {
+    startFiles.readAgain();
+    return copiedNames(orNull(this.#options.loadAgain, ConfigError) ?? this.#options.node().config);
   }
 
   #refuse(error: string): Verdict {

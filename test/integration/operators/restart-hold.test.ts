@@ -25,6 +25,7 @@ class Machines {
     const common = ["--standalone", "--join", [0, 3, 6].map((at) => `127.0.0.1:${first + at}`).join()];
     this.hosts = [0, 1, 2, 3].map((at) => {
       const flags = [...common, "--bootstrap-expect", "3", "--role", at === 0 ? "witness" : "node"];
+      if (at < 3) flags.push("--election-timeout", "1200");
       return new VlotProcess(place, { name: `m${at}`, port: first + 3 * at, executable, configFile, flags });
     });
     this.spare = this.hosts.pop();
@@ -125,6 +126,8 @@ longest(fromRelease)(
     expect(await machines.run("restart")).toMatch(/Restarted 6 nodes.*\nThe feature level is held at 18/);
 
     const old = machines.install(executableOf(releasedCommits.level18));
+    expect(await machines.run("restart")).toMatch(/copied from the cluster.*: election-timeout\n/);
+    machines.configure("election-timeout 1200");
     const back = [old, "restart", machines.hosts[1].address, "--token", machines.token, "--timeout", "1h"];
     expect(await place.adopt(Bun.spawn(back)).stdout.text()).toContain("Restarted 6 nodes, with vlot 0.18.0");
     expect(await machines.run("cli", "MGET", "a", "b")).toBe("1\n2\n");

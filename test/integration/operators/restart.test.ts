@@ -56,9 +56,13 @@ async function restart(place, node, ...flags) {
   return output;
 }
 
-/** Sends SIGHUP more often than a start takes, until `work` is done. */
+/** Sends SIGHUP from the node's exec on, until `work` is done. The pauses double, because each signal costs the node a reload. */
 function underHangUps(node, work) {
-  const timer = setInterval(() => node.isRunning && process.kill(node.pid, "SIGHUP"), 20);
+  let ticks = 0;
+  const timer = setInterval(() => {
+    if (ticks === 0 && !node.log.includes("Restarting with")) return;
+    if (Number.isInteger(Math.log2(++ticks)) && node.isRunning) process.kill(node.pid, "SIGHUP");
+  }, 10);
   const death = node.exited.then(() => `the node has ended with ${node.ending}`);
   return Promise.race([work, death]).finally(() => clearInterval(timer));
 }

@@ -60,6 +60,10 @@ export async function checkLinks(check: LinkCheck): Promise<void> {
   const hasPassword = config.get("requirepass") !== "" || config.firstUsers.definitions.length > 0;
   if (bootstraps && !hasPassword && !copied.includes("requirepass") && !config.get("bind").every(isLoopback))
     warn(`this node has no password for clients, because ${unset("VLOT_REQUIREPASS", env)}`);
+  if (hasPassword && !hasSecret && config.get("processes") > 1)
+    warn(
+      "the shards cannot log in to each other without a token. Export one as VLOT_CLUSTER_TOKEN, and run the command again with --reconfigure",
+    );
   if (!bootstraps && problems.length === 0)
     warn(
       "this node will wait for RAFT.CLUSTER JOIN. Run the command again with --join, or for a single machine with --init",

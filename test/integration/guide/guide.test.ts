@@ -170,7 +170,9 @@ function growthSteps(shardCount: number): readonly Step[] {
   const archive =
     "VLOT_ARCHIVE_URL=s3://backups/vlot VLOT_ARCHIVE_ENDPOINT=http://s3.example:9000 VLOT_ARCHIVE_KEY_FILE=key";
   const login = "AWS_ACCESS_KEY_ID=your-key-id AWS_SECRET_ACCESS_KEY=your-secret-key";
-  const variables = `VLOT_REQUIREPASS=secret VLOT_PROCESSES=${shardCount} VLOT_METRICS_PORT=9121 ${archive} ${login}`;
+  const shards =
+    shardCount === 1 ? "" : `VLOT_PROCESSES=${shardCount} VLOT_INIT=yes VLOT_CLUSTER_TOKEN=${newToken()}`;
+  const variables = `VLOT_REQUIREPASS=secret ${shards} VLOT_METRICS_PORT=9121 ${archive} ${login}`;
   const followers = (site: Site): Promise<unknown> =>
     untilRuns(site, "m1", `[ $(vlot status | grep -c ' follower ') = ${2 * shardCount} ]`);
   const cli = "vlot cli redis://:secret@127.0.0.1";

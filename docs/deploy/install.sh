@@ -190,6 +190,12 @@ say_how_to_restart() { # service, what it still has
   fi
 }
 
+# Its executable cannot check an installation, so its own script takes over.
+install_older_release() {
+  download_checked install.sh
+  sh "$work/install.sh" --from "$from" "$@"
+}
+
 install_release() {
   command -v xz >/dev/null || fail "xz is needed: install the package xz-utils or xz"
   program=$work/vlot-$(platform)
@@ -197,7 +203,7 @@ install_release() {
   xz -d "$program.xz"
   chmod 755 "$program"
   version=$("$program" --version) || fail "the executable does not run here (if $work is mounted noexec, set TMPDIR); nothing was installed"
-  case $version in "vlot 0.18."*) download_checked install.sh && sh "$work/install.sh" --from "$from" "$@"; return ;; esac
+  case $version in "vlot 0.18."*) install_older_release "$@"; return ;; esac
   echo "$version"
   plan "$@"
   if [ "$action" = repair ]; then

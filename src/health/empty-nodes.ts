@@ -6,7 +6,7 @@ import { cliFor } from "./phrases.ts";
 /** The start of a member's problem when such a node answers at its address. */
 export const emptyNodeText = "a node without a cluster";
 
-/** For a cluster of one shard. `vlot recover` would separate a shard from the others. */
+/** Not while other shards serve: `vlot recover` would separate a shard from them. */
 export const recoverAdvice = "If their disks are gone for good, see vlot recover --help.";
 
 /** In place of `recoverAdvice` when no data node is known to have its files. */

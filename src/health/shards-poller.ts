@@ -273,6 +273,8 @@ function withRejoinAdvice(
         command,
       },
     ];
+  // No shard is left to rejoin, and `vlot recover` takes all shards of a machine.
+  if (other === undefined && nodes.some(({ processes }) => (processes ?? 1) > 1)) return findings;
   const rejoinAdvice = `If the shard's disks are gone for good, replace it from an archive, a backup or the directory of one of its nodes: ${command}`;
   const isAway = nodes.every((node) => node.isAway);
   return findings.map((finding) => {

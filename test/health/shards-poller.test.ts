@@ -22,6 +22,7 @@ interface MadeUpShard {
   /** The port of its witness, which knows no other shards. */
   readonly witness?: number;
   readonly away?: readonly number[];
+  readonly processes?: number;
   /** What it says of its own slots, if the others know it otherwise. */
   readonly claimed?: readonly number[];
   /** State, target and slots of moves that it began at one time. */
@@ -36,6 +37,7 @@ function reply(value: string | number | readonly unknown[]): ReplyValue {
 
 function answerOf(shards: readonly MadeUpShard[], port: number, args: readonly string[]): ReplyValue {
   const own = shards.find(({ ports }) => ports.includes(port))!;
+  if (args[0] === "CONFIG") return reply(["processes", String(own.processes)]);
   if (args[1] === "SHARDS")
     return reply(
       (port === own.witness ? [own] : shards).map(({ id, slots: known, claimed, ports, witness }) => {
@@ -90,7 +92,7 @@ function watchOf(shards: readonly MadeUpShard[]): ShardsPoller {
       ),
     clock,
     isEncrypted: false,
-    readsSettings: false,
+    readsSettings: shards[0]!.processes !== undefined,
   });
 }
 
@@ -130,6 +132,15 @@ test("a shard without a majority is told from the others, and so are slots that 
   ]);
   expect(view.cluster.findings[1]?.advice).toEndWith("--rejoin 10.0.0.1:1");
   expect(view.cluster.findings[1]?.advice).not.toContain("vlot recover");
+});
+
+test("a machine that is the last of all its shards is to be recovered", async () => {
+  const { cluster } = await look([
+    { id: "a", slots: [0, 8000], ports: [1, 3, 5], away: [3, 5], processes: 2 },
+    { id: "b", slots: [8001, 16383], ports: [2, 4, 6], away: [4, 6], processes: 2 },
+  ]);
+  const commands = cluster.findings.flatMap(({ advice }) => advice.match(/vlot recover|--rejoin/g) ?? []);
+  expect(commands).toEqual(["vlot recover", "vlot recover"]);
 });
 
 test("the console has a row for each shard, and says that others can be written to", async () => {

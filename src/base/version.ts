@@ -115,6 +115,9 @@ export const pipelinedScriptsLevel = 18;
 /** The first level with RAFT.RESTART. A node that has the command runs it at any level. */
 export const restartLevel = 18;
 
+/** The first level with RAFT.OPTIONS, which also runs at any level. */
+export const copiedOptionsLevel = 19;
+
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;
 

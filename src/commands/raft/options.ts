@@ -4,6 +4,7 @@
 // RAFT.OPTIONS HASHES key: the secrets that CONFIG GET * leaves out, each as its HMAC under that key, so that `vlot doctor` can compare them.
 
 import { bytesOf, utf8Of } from "../../base/byte-strings.ts";
+import { copiedOptionsLevel } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import { options } from "../../config/options.ts";
 import { localCommand } from "../../engine/command.ts";
@@ -19,6 +20,7 @@ export const optionsCommand = localCommand({
   ...raftFacts,
   name: "raft.options",
   since: "0.19.0",
+  level: copiedOptionsLevel,
   summary: "Internal: returns the options that a new node copies, or keyed hashes of the secrets.",
   flags: [...raftFacts.flags, "no_multi"],
   syntax: "[HASHES secret]",

@@ -2,7 +2,7 @@
 
 import type { Finding } from "./finding.ts";
 import { type InfoFields, partsOf } from "./info-fields.ts";
-import { cliFor } from "./phrases.ts";
+import { cliFor, secretWord } from "./phrases.ts";
 
 /** One line of `INFO gateways`: a gateway, as a node at the other end of its link sees it. */
 export interface GatewayLink {
@@ -159,7 +159,7 @@ export function gatewayUserFindings(
       severity: "hint",
       text: `${subject} in as the user default, although a gateway needs no access to data.`,
       advice: "Create a user for gateways, and set gateway-user and gateway-password-file on each gateway.",
-      command: `${cliFor(guarded)} ACL SETUSER gateway on ">$PASSWORD" +raft.gateway`,
+      command: `${cliFor(guarded)} ACL SETUSER gateway on ${secretWord("PASSWORD", ">")} +raft.gateway`,
     },
   ];
 }

@@ -4,7 +4,7 @@ import type { Finding } from "./finding.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { partsOf } from "./info-fields.ts";
 import { type NodeAnswer, type NodeView, numberOf } from "./node-view.ts";
-import { bytesText, cliFor, durationText } from "./phrases.ts";
+import { bytesText, cliFor, durationText, secretWord } from "./phrases.ts";
 import { tierFinding } from "./tier-view.ts";
 
 interface Subject {
@@ -334,7 +334,7 @@ function openToAll({ node, option }: Subject): Finding | null {
     advice: node.requiresToken
       ? "Set a password for clients, which applies to all nodes."
       : "Set the same cluster-password on every node, and then requirepass on one of them.",
-    command: `${cliFor(node)} CONFIG SET ${node.requiresToken ? 'requirepass "$PASSWORD"' : 'cluster-password "$CLUSTER_PASSWORD"'}`,
+    command: `${cliFor(node)} CONFIG SET ${node.requiresToken ? "requirepass" : "cluster-password"} ${secretWord(node.requiresToken ? "PASSWORD" : "CLUSTER_PASSWORD")}`,
   };
 }
 
@@ -345,7 +345,7 @@ function ignoredPassword({ node, text }: Subject): Finding | null {
     severity: "hint",
     text: `${node.address} ignores its requirepass: CONFIG SET or ACL SETUSER has changed the passwords of the user default on all nodes.`,
     advice: "Put the current password into the node's options, or set the password of all nodes again.",
-    command: `${cliFor(node)} CONFIG SET requirepass "$PASSWORD"`,
+    command: `${cliFor(node)} CONFIG SET requirepass ${secretWord("PASSWORD")}`,
   };
 }
 

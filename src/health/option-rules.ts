@@ -5,8 +5,9 @@ import { isComparedOn } from "../config/option.ts";
 import { type NamedRow, options } from "../config/options.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Finding } from "./finding.ts";
+import { gatewayViews } from "./gateway-view.ts";
 import { type NodeAnswer, type NodeView, sharedOptionNames } from "./node-view.ts";
-import { addressesOf, cliFor } from "./phrases.ts";
+import { addressesOf, cliFor, secretWord } from "./phrases.ts";
 
 /** About the nodes of all shards. The first shard's value counts unless more shards have another. */
 export function differentShardOptions(nodes: readonly NodeView[]): readonly Finding[] {
@@ -43,7 +44,8 @@ const setPasswordAdvice = "Set the clients' password with CONFIG SET, which appl
 export function differentPasswordNeeds(nodes: readonly NodeView[]): readonly Finding[] {
   const guarded = nodes.filter(({ needsPassword }) => needsPassword === true);
   const open = nodes.filter(({ needsPassword }) => needsPassword === false);
-  if (guarded.length === 0 || open.length === 0) return [];
+  if (open.length === 0) return [];
+  if (guarded.length === 0) return openGateways(open);
   return [
     {
       // Manual: `Clients need a password on` Only some members require a [password](security.md#passwords).
@@ -52,7 +54,22 @@ export function differentPasswordNeeds(nodes: readonly NodeView[]): readonly Fin
       advice: open[0]!.requiresToken
         ? setPasswordAdvice
         : `Give all nodes the same cluster-password first. ${setPasswordAdvice}`,
-      command: `${cliFor(open[0]!)} CONFIG SET requirepass "$PASSWORD"`,
+      command: `${cliFor(open[0]!)} CONFIG SET requirepass ${secretWord("PASSWORD")}`,
+    },
+  ];
+}
+
+/** With a token, protected mode lets the gateways of other machines in. */
+function openGateways(nodes: readonly NodeView[]): readonly Finding[] {
+  const remote = gatewayViews(nodes).find(({ address }) => !/^(127\.|\[::1\])/.test(address));
+  if (remote === undefined || !nodes[0]!.requiresToken) return [];
+  return [
+    {
+      // Manual: `serve their clients without a login` The cluster has a token, but no [password](security.md#passwords) for clients.
+      severity: "hint",
+      text: `The user default has no password, so gateways such as ${remote.address} serve their clients without a login.`,
+      advice: setPasswordAdvice,
+      command: `${cliFor(nodes[0]!)} CONFIG SET requirepass ${secretWord("PASSWORD")}`,
     },
   ];
 }
@@ -64,7 +81,7 @@ export function differentPasswords(answers: readonly NodeAnswer[]): readonly Fin
     severity: "risk",
     text: `${text} A client that connects to a node needs that node's.`,
     advice: `${setPasswordAdvice} Or correct requirepass on the node, and run vlot restart.`,
-    command: `${cliFor({ address })} CONFIG SET requirepass "$PASSWORD"`,
+    command: `${cliFor({ address })} CONFIG SET requirepass ${secretWord("PASSWORD")}`,
   }));
 }
 

@@ -33,3 +33,8 @@ export function durationText(seconds: number): string {
   }
   return Math.round(seconds) === 1 ? "1 second" : `${Math.round(seconds)} seconds`;
 }
+
+/** A password in a suggested command. The shell refuses the command while the variable is empty, which would remove the password. */
+export function secretWord(variable: string, prefix = ""): string {
+  return `"${prefix}\${${variable}:?}"`;
+}

@@ -27,3 +27,14 @@ test("a requirepass that is not in force is reported", async () => {
     expect.stringContaining("10.0.0.1:1 ignores its requirepass"),
   ]);
 });
+
+test("gateways without a login are reported, with a command that sets no empty password", async () => {
+  const node = {
+    info: { ...open.info, cluster_token_required: "yes" },
+    gateways: ["id=a,addr=10.0.0.7:6379,version=0.19.0,user=g,clients=1,via=0,connected_seconds=9"],
+  };
+  const [{ command, text }] = differentPasswordNeeds((await seen([node, node, node])).nodes);
+  expect(text).toContain("10.0.0.7:6379 serve their clients without a login");
+  const pasted = (env) => Bun.spawnSync(["/bin/sh", "-c", `echo ${command}`], { env }).stdout.toString();
+  expect([pasted({}), pasted({ PASSWORD: "p" })]).toEqual(["", expect.stringMatching(/requirepass p\n$/)]);
+});

@@ -182,7 +182,7 @@ say_how_to_restart() { # service, what it still has
   if [ "$1" = vlot-gateway ]; then
     echo "The gateway still $2. A restart closes its clients' connections: systemctl restart $1"
   elif [ "$action" = upgrade ]; then
-    echo "The node still $2. When all machines have the new one, run: vlot restart"
+    echo "The node still $2. When all machines have the new one, run: vlot restart --hold"
   elif [ -e "$work/etc/default" ]; then
     echo "The node still $2. On one machine after the other, run: systemctl restart vlot && vlot wait"
   else

@@ -158,7 +158,7 @@ function bootstrap(
         : "Start the node as before";
   console.log(`The old files are in ${kept.join(", ")}.`);
   console.log(
-    `${start}; restart the gateways, which may stay with the old cluster; then join other machines with empty directories.`,
+    `${start}; restart the gateways, with this machine in their join; then join other machines with empty directories.`,
   );
   return null;
 }

@@ -13,7 +13,9 @@ export interface LinkedNode extends NodeLinks {
 
 /** The first reason why a node would not start beside the others, or would be cut off; null if there is none. O(nodes²). */
 export function linkConflict(nodes: readonly LinkedNode[], nowMs: number): string | null {
-  for (const node of nodes)
+  // The message names a node whose options have changed, if one has a problem.
+  const isSame = ({ next, running }: LinkedNode): number => Number(Bun.deepEquals(next, running));
+  for (const node of nodes.toSorted((one, other) => isSame(one) - isSame(other)))
     for (const other of nodes.filter(({ process }) => process !== node.process)) {
       const problem = node.addressProblem ?? portConflict(node, other) ?? pairConflict(node, other, nowMs);
       if (problem !== null) return `${node.address}: cannot restart: ${problem}`;

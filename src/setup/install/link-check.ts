@@ -49,7 +49,11 @@ export async function checkLinks(check: LinkCheck): Promise<void> {
   const isAccepted = problems.includes(null);
   // Among new nodes, any of them may be the one with the wrong token.
   if (refused != null && !isAccepted && !bootstraps)
-    throw usageError(hasSecret ? refused : `the cluster refuses this machine, because ${missing}`);
+    throw usageError(
+      hasSecret
+        ? `${refused.replace(/\.$/, "")}. ${isGateway ? "Make a token with vlot token --gateway" : "A member has the token in /etc/vlot/cluster-token"}`
+        : `the cluster refuses this machine, because ${missing}`,
+    );
   if (refused != null) warn(refused);
   else if (problems.length > 0 && !isAccepted && !bootstraps)
     warn(

@@ -79,7 +79,7 @@ export function readSecretFile(path: string, place: string, files: Configuration
 
 /** Whether the secret itself may have been given in the place of its file. One in base64 can begin with a slash. */
 function mayBeSecret(path: string, cause: unknown): boolean {
-  const looksLikePath = /^(\.{1,2}|\/[A-Z]?[a-z_.-]+)\//.test(path);
+  const looksLikePath = /^(\.{1,2}|\/[A-Z]?[a-z_.-]+)\/|^[a-z_.-]+(\/[a-z_.-]+)+$/.test(path);
   return !looksLikePath && /^(ENOENT|ENAMETOOLONG)/.test(messageOf(cause));
 }
 

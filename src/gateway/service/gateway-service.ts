@@ -180,7 +180,7 @@ export class GatewayService {
   /** To be called after entries have been applied, and when the member's role may have changed. Cheap. */
   poll(): void {
     const member = this.#currentMember();
-    if (member !== null && this.#users.follow(member)) this.#followUsers();
+    if (this.#users.follow(member)) this.#followUsers();
     if (member !== null) this.#followSharding(member);
     if (member !== null) this.#followLevels(member);
     if (this.#timer === null && member !== null && hasGatewaySubscribers(member)) this.#keepRecording();

@@ -23,11 +23,11 @@ export class GatewayUsers {
   }
 
   /** Tells the other members this node's password, and takes theirs. Returns whether any user may have changed: the node makes its `default` again then. Cheap. */
-  follow({ members, reports }: ClusterMember): boolean {
+  follow(member: ClusterMember | null): boolean {
     const access = this.#access;
-    reports.tellPassword(access.nodePassword ?? noPassword);
+    member?.reports.tellPassword(access.nodePassword ?? noPassword);
     const own = access.user(defaultUserName);
-    const hashes = reports.passwords.among(members);
+    const hashes = member?.reports.passwords.among(member.members) ?? null;
     if (own === this.#own && hashes === this.#hashes) return false;
     this.#own = own;
     this.#hashes = hashes;

@@ -75,9 +75,11 @@ export function nodeTarget(
   const installed = config !== undefined && isInstalledNode(config, address) ? config : undefined;
   if (isTls && (flags.has("token") || flags.has("token-file")))
     throw usageError("give either a token or --tls", "CONFLICT");
+  // A node without a password needs no login, and may not run with the token in its options yet.
+  const guarded = installed?.get("requirepass") === "" && installed.get("port") !== 0 ? undefined : installed;
   const tokens = isTls
     ? []
-    : tokensFrom(flags, env, () => (login === null ? installedToken(env, installed) : ""));
+    : tokensFrom(flags, env, () => (login === null ? installedToken(env, guarded) : ""));
   const needsTls = !isTls && tokens.length === 0 && installed?.get("port") === 0;
   const implied = needsTls ? tlsFlagsOf(installed) : new Map(isTls ? [["tls", ""]] : []);
   const variables = needsTls ? { ...keyPasswordVariableOf(installed), ...env } : env;

@@ -22,6 +22,7 @@ export const refused = {
   "it needs another node or server":
     "failover migrate sentinel|failover raft.node raft.transfer_leader cluster|failover cluster|forget cluster|replicate cluster|meet cluster|count-failure-reports cluster|replicas cluster|slaves",
   "it needs a process of its own": "raft.restart",
+  "it needs a TLS connection that has proven the token": "raft.options",
   "it needs several shards":
     "cluster|migration cluster|cancelslotmigrations cluster|migrateslots cluster|setslot cluster|pindb cluster|unpindb",
   "it needs a node without data, slots or a cluster":

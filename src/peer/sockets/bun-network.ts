@@ -12,6 +12,7 @@ import { isTlsFault } from "../../tls/accept.ts";
 import { beginHandshake, type Exit } from "../../tls/dial.ts";
 import { HostNames } from "./host-names.ts";
 import type { Addresses } from "./host-names.ts";
+import { probeForRedis, redisFault } from "./redis-probe.ts";
 import { keepAlive } from "./tcp-option.ts";
 
 const keepAliveSeconds = 30;
@@ -113,6 +114,9 @@ class BunDial implements Dial {
   /** Its handshake is under way. */
   #encrypting: Socket<unknown> | null = null;
   #attemptTimer: Timer | null = null;
+  /** While a handshake gets no answer. */
+  #probeTimer: Timer | null = null;
+  #probe: Dial | null = null;
   /** The last failure. */
   #problem = "no address";
 
@@ -215,6 +219,15 @@ class BunDial implements Dial {
       error: (encrypted, error) => (isTlsFault(error) ? encrypted.terminate() : rethrow(error)),
     };
     this.#opening = null;
+    const halfMs = (this.#deadlineMs - this.#clock.monotonicMs()) / 2;
+    this.#endProbe();
+    this.#probeTimer = this.#clock.after(halfMs, () => {
+      const target = { ...this.#target, host: address, exit: null };
+      this.#probe = probeForRedis(
+        (ofProbe) => new BunDial(this.#clock, this.#names, target, ofProbe),
+        () => this.#fail(`no TLS: ${redisFault}`),
+      );
+    });
     this.#encrypting = beginHandshake(socket, exit, host, {
       handlers,
       outcome: {
@@ -224,6 +237,7 @@ class BunDial implements Dial {
         },
         failed: (reason) => {
           this.#encrypting = null;
+          this.#endProbe();
           if (this.#isOver) return;
           if (exit.otherwise !== undefined) return this.#open(address, exit.otherwise);
           if (exit.fellBack === undefined) return this.#attemptFailed(`no TLS: ${reason}`);
@@ -234,7 +248,13 @@ class BunDial implements Dial {
     });
   }
 
+  #endProbe(): void {
+    this.#probeTimer?.cancel();
+    this.#probe?.cancel();
+  }
+
   #giveUp(): void {
+    this.#endProbe();
     this.#opening?.giveUp();
     this.#opening = null;
     this.#encrypting?.terminate();
@@ -262,6 +282,7 @@ class BunDial implements Dial {
   #end(): void {
     this.#isOver = true;
     for (const timer of [this.#timer, this.#timeoutTimer, this.#attemptTimer]) timer?.cancel();
+    this.#endProbe();
   }
 }
 

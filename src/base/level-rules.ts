@@ -265,6 +265,8 @@ export const ruleLevels = {
   logsReadsByCost: 19,
   /** A node says that it is busy, so that forwarded commands wait for it. */
   reportsBusy: 19,
+  /** A link that neither end uses has fewer signs of life. */
+  hasIdleLinks: 19,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -263,7 +263,7 @@ export class ShardWatch {
   }
 
   #isSilent(link: number): boolean {
-    const { clock, links, silenceMs } = this.#options;
-    return clock.monotonicMs() - (links.linkOf(link)?.lastSignMs ?? -Infinity) > silenceMs();
+    const { links, silenceMs } = this.#options;
+    return (links.linkOf(link)?.silenceMs ?? Infinity) > silenceMs();
   }
 }

@@ -58,7 +58,11 @@ export class IncomingLink implements LinkOwner, ProxySession {
     const { frameBytesMax } = options;
     const trace = links.traceOf(hello.from);
     const freesInput = options.freesBulkInput && hello.channel === "bulk";
-    this.link = new Link(connection, { clock, frameBytesMax, freesInput, heartbeats, trace }, this);
+    this.link = new Link(
+      connection,
+      { clock, frameBytesMax, freesInput, heartbeats, trace, version: hello.version },
+      this,
+    );
     this.sender = new ProxySender(this.link, frameType.proxyResponses, environment, hello.version);
   }
 

@@ -66,7 +66,7 @@ export class LinkSilence {
     this.#forEachLink((link) => {
       if (hasStalled) link.excuseSilence();
       else link.checkSilence(options.responseTimeoutMs * silenceFactor);
-      if (isSignDue) link.showLife();
+      if (isSignDue) link.showLife((options.responseTimeoutMs * signPart) / 2);
     });
   }
 }

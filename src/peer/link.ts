@@ -2,6 +2,7 @@
 // what does not go out at once, and notices a connection that has died without a word. Which frames mean what, who
 // connected and what happens after the end is its owner's business.
 
+import { rulesAt } from "../base/level-rules.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Connection, ConnectionHandlers } from "./connection.ts";
 import { encodeFrame, FrameParser, frameType } from "./frame.ts";
@@ -9,6 +10,8 @@ import type { Frame, FrameType } from "./frame.ts";
 import type { HeaderField } from "./header-codec.ts";
 import { type BusyReport, decodeBusyReport } from "./heartbeats/busy-report.ts";
 import type { HeartbeatThread, Speaker } from "./heartbeats/heartbeat-thread.ts";
+import { levelOfVersion } from "./hello.ts";
+import { LinkIdleness } from "./link-idleness.ts";
 import type { PeerTrace } from "./peer-trace.ts";
 import { SendQueue } from "./send-queue.ts";
 
@@ -20,8 +23,12 @@ export interface LinkOwner {
 }
 
 const noBody: readonly Uint8Array[] = [];
-/** On an idle node most frames are this one. */
-const aliveFrame = encodeFrame(frameType.alive, [], noBody);
+/** On an idle node most frames are these. link-idleness.ts has their meanings. */
+const signs = {
+  plain: encodeFrame(frameType.alive, [], noBody),
+  used: encodeFrame(frameType.alive, [0], noBody),
+  idle: encodeFrame(frameType.alive, [1], noBody),
+} as const;
 
 const silentLooksMin = 4;
 const patienceWithinFrame = 10;
@@ -40,6 +47,8 @@ export interface LinkMeans {
   readonly speaker?: Speaker | null;
   /** Tells of every frame, while anybody wants to know. */
   readonly trace?: PeerTrace | undefined;
+  /** Of the peer protocol. Without it, this end never calls the link idle. */
+  readonly version?: number;
 }
 
 export class Link implements ConnectionHandlers {
@@ -61,6 +70,10 @@ export class Link implements ConnectionHandlers {
   readonly #heartbeats: HeartbeatThread | undefined;
   readonly #speaker: Speaker | null;
   readonly #trace: PeerTrace | undefined;
+  readonly #idleness: LinkIdleness | null;
+  /** When the link has last stopped being idle, and when a frame was last sent. */
+  #wokenMs = -Infinity;
+  #sentMs = -Infinity;
   #open = true;
   /** The connection was found closed while sending; the owner hears of it at the end of the turn. */
   #broken = false;
@@ -76,6 +89,8 @@ export class Link implements ConnectionHandlers {
     this.#parser = new FrameParser(frameBytesMax, means.freesInput);
     this.#queue = new SendQueue(connection);
     this.#lastHeardMs = clock.monotonicMs();
+    const mayIdle = means.version !== undefined && rulesAt(levelOfVersion(means.version)).hasIdleLinks;
+    this.#idleness = mayIdle ? new LinkIdleness(this.#lastHeardMs) : null;
     this.#trace = trace;
     this.#heartbeats = heartbeats;
     this.#speaker = means.speaker ?? heartbeats?.speakerOn(connection) ?? null;
@@ -104,9 +119,10 @@ export class Link implements ConnectionHandlers {
     return this.#lastHeardMs;
   }
 
-  /** As `lastHeardMs`, but the signs on a busy link count too. */
-  get lastSignMs(): number {
-    return Math.max(this.#lastHeardMs, this.busyMs);
+  /** For how long a sign of life has been missing, beyond the pause of an idle link. The signs on a busy link count too. */
+  get silenceMs(): number {
+    const sinceMs = Math.max(this.#lastHeardMs, this.busyMs, this.#wokenMs);
+    return this.#clock.monotonicMs() - sinceMs - (this.#idleness?.extraSilenceMs ?? 0);
   }
 
   get remoteAddress(): string {
@@ -117,7 +133,22 @@ export class Link implements ConnectionHandlers {
   send(type: FrameType, fields: readonly HeaderField[], body: readonly Uint8Array[] = noBody): void {
     if (!this.usable) return;
     if (this.#trace?.isRead === true) this.#trace.sent({ type, fields, body });
+    this.#sentMs = this.#clock.monotonicMs();
+    this.#used(this.#sentMs);
     this.#send(encodeFrame(type, fields, body));
+  }
+
+  /** Returns whether the link was idle. */
+  #used(nowMs: number): boolean {
+    const wasIdle = this.#idleness?.isIdle === true;
+    if (wasIdle) this.#wokenMs = nowMs;
+    this.#idleness?.used(nowMs);
+    return wasIdle;
+  }
+
+  /** The link counts as used, so that its end is noticed quickly. */
+  wake(): void {
+    if (this.#used(this.#clock.monotonicMs())) this.showLife();
   }
 
   #send(frame: readonly Uint8Array[]): void {
@@ -195,18 +226,23 @@ export class Link implements ConnectionHandlers {
   checkSilence(silenceMaxMs: number): void {
     this.checkCount++;
     if (!this.usable || ++this.#silentLooks < silentLooksMin) return;
-    const silenceMs = this.#clock.monotonicMs() - this.lastSignMs;
+    const { silenceMs } = this;
     const patience = this.#parser.collectedBytes >= largeFrameBytes ? patienceWithinFrame : 1;
     if (silenceMs >= silenceMaxMs * patience) this.close(`no data received for ${Math.round(silenceMs)} ms`);
   }
 
   /**
-   * Sends a sign of life, whatever else was sent lately. Both ends do so at intervals much shorter than the silence that
+   * Sends a sign of life, unless the link is idle or a frame was sent within `recentMs`. Both ends do so at intervals much shorter than the silence that
    * closes a link, hence one between two live nodes stays, however long a large frame takes: the one that sends it is
    * heard by its bytes, the one that receives it has the other direction for itself.
    */
-  showLife(): void {
-    if (this.usable && this.#queue.queuedBytes === 0) this.#send(aliveFrame);
+  showLife(recentMs: number = 0): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (!this.usable || this.#queue.queuedBytes > 0 || nowMs - this.#sentMs < recentMs) return;
+    const sign = this.#idleness?.nextSign(nowMs) ?? "plain";
+    if (sign === "none") return;
+    this.#sentMs = nowMs;
+    this.#send(signs[sign]);
   }
 
   data(chunk: Uint8Array): void {
@@ -216,14 +252,24 @@ export class Link implements ConnectionHandlers {
     parser.push(chunk);
     for (let frame = parser.next(); frame !== null; frame = parser.next()) {
       if (this.#trace?.isRead === true) this.#trace.received(frame);
+      if (this.#idleness !== null) this.#followIdleness(this.#idleness, frame);
       const error = frame.type === frameType.busy ? this.#heardBusy(frame) : this.#owner.frame(frame);
       if (error !== null) this.close(error);
       if (!this.#open) return;
     }
     if (parser.error !== null) this.close(parser.error);
+    if (parser.collectedBytes > 0) this.wake();
     if (parser.collectedBytes >= transferBytesMin) this.transferMs = this.#lastHeardMs;
     // Even to put it together takes long.
     if (parser.collectedBytes >= largeFrameBytes) this.#heartbeats?.setResting(false);
+  }
+
+  #followIdleness(idleness: LinkIdleness, { fields, type }: Frame): void {
+    const wasIdle = idleness.isIdle;
+    if (type !== frameType.alive && type !== frameType.busy) idleness.used(this.#lastHeardMs);
+    else if (type === frameType.alive && fields.length > 0) idleness.heard(fields[0] === 1);
+    // The other end has begun to count the silence.
+    if (wasIdle && !idleness.isIdle) this.showLife();
   }
 
   #heardBusy(frame: Frame): string | null {

@@ -206,7 +206,11 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     const { frameBytesMax } = options;
     const { trace } = this.#owner;
     const speaker = this.#speakerBeside(connection);
-    const link = new Link(connection, { clock, frameBytesMax, heartbeats, speaker, trace }, this);
+    const link = new Link(
+      connection,
+      { clock, frameBytesMax, heartbeats, speaker, trace, version: this.#version },
+      this,
+    );
     this.#link = link;
     logger.verbose(`${this.#name} connected`);
     this.#owner.opened(this);

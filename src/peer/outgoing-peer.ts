@@ -90,7 +90,10 @@ export class OutgoingPeer implements OutgoingOwner {
     if (this.#rivals.size >= rivalsMax) this.#rivals.clear();
     this.#rivals.set(process, refusedMs);
     // If the member's machine has rebooted, it answers with a reset.
-    this.forEachLink((link) => link.showLife());
+    this.forEachLink((link) => {
+      link.wake();
+      link.showLife();
+    });
     return refusals.inDoubt(addressText(open.address));
   }
 

@@ -153,7 +153,10 @@ export class Transport {
     this.#largeMessages = new LargeMessages(environment.clock);
     this.#incoming = new IncomingLinks(environment, {
       frame: (incoming, frame) => this.#incomingFrame(incoming, frame),
-      lost: (incoming, replaced) => this.#incomingLost(incoming, replaced),
+      lost: (incoming, replaced) => {
+        this.#wakeLinks();
+        this.#incomingLost(incoming, replaced);
+      },
     });
     this.busy = new BusyMembers(environment, this.#members, this.#incoming);
     this.#peerOwner = {
@@ -164,7 +167,10 @@ export class Transport {
         if (channel === "control") this.busy.prepare(id);
         listener.peerConnected(id, channel);
       },
-      lost: (id, channel) => listener.peerDisconnected(id, channel, "outgoing"),
+      lost: (id, channel) => {
+        this.#wakeLinks();
+        listener.peerDisconnected(id, channel, "outgoing");
+      },
       frame: (id, channel, frame) => this.#outgoingFrame(id, channel, frame),
       unsent: (id, requestIds) =>
         listener.proxyResponses(
@@ -482,6 +488,12 @@ export class Transport {
   }
 
   /** The node is busy: its links are silent but for one. */
+  /** A link has ended, so others may have too, and an election may need them. */
+  #wakeLinks(): void {
+    for (const peer of this.#members.values()) peer.forEachLink((link) => link.wake());
+    for (const { link } of this.#incoming.all()) link.wake();
+  }
+
   #noteLifeOf(id: NodeId): void {
     this.#peer(id)?.forEachLink((link) => link.noteLife());
     for (const { from, link } of this.#incoming.all()) if (from === id) link.noteLife();
@@ -572,8 +584,9 @@ function leaderTermOf({ type, fields }: Frame): HeaderField | undefined {
   return type === frameType.snapshotChunk ? fields[0] : undefined;
 }
 
-function checkAlive(frame: Frame): string | null {
-  return frame.fields.length === 0 && frame.body.length === 0 ? null : "malformed keepalive";
+function checkAlive({ body, fields }: Frame): string | null {
+  const isKnown = fields.length === 0 || (fields.length === 1 && (fields[0] === 0 || fields[0] === 1));
+  return isKnown && body.length === 0 ? null : "malformed keepalive";
 }
 
 function misplaced(frame: Frame, channel: Channel): string {

@@ -48,7 +48,7 @@ describe("a hostile or broken peer", () => {
   test("loses its link, and nothing of the frame is delivered", () => {
     const cases: [Channel, Uint8Array, string | null][] = [
       ["control", Buffer.from("*1\r\n$4\r\nPING\r\n"), "frame version 73 is unknown"],
-      ["control", frameBytes(frameType.alive, [1], []), "malformed keepalive"],
+      ["control", frameBytes(frameType.alive, [2], []), "malformed keepalive"],
       ["control", frameBytes(frameType.removed, [], []), "malformed removal notice"],
       ["control", frameBytes(frameType.timeoutNow, [7, 1], []), "malformed message"],
       [

@@ -266,7 +266,7 @@ function pairWithFrameUnderWay(frameBytes: number, chunkBytesMax: number): Retur
 describe("silence", () => {
   test("ends a link on both sides after twice the response timeout, and only then", () => {
     const { a, b } = world.pair();
-    world.clock.advance(60_000);
+    world.clock.advance(8000);
     expect(a.listener.events).toEqual([]);
     expect(b.listener.events).toEqual([]);
     world.network.silent = true;

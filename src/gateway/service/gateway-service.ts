@@ -40,6 +40,8 @@ export interface GatewayServiceOptions extends Pick<
 /** For so long after the last link has ended, messages are kept for a gateway that may come back. */
 const retentionMs = 60_000;
 const tickMsMax = 250;
+/** Of a response timeout: the least pause between keepalives. */
+const signShare = 0.7;
 /** A link is dropped after this many response timeouts of silence. */
 const silenceFactor = 2;
 /** Of all links and relayed links, unless `maxclients` is higher. */
@@ -364,7 +366,9 @@ export class GatewayService {
       session.checkTracking();
       if (hasStalled) link.excuseSilence();
       else link.checkSilence(silenceFactor * config.get("response-timeout"));
-      link.showLife();
+      // Blocked clients and caches rely on the link to the leader.
+      if (member?.raft.role === "leader") link.wake();
+      link.showLife(signShare * config.get("response-timeout"));
     }
     this.#pump(true);
     if (member !== null) this.#clearLostSubscribers(member, nowMs);

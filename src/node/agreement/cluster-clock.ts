@@ -44,6 +44,11 @@ export class ClusterClock implements Clock {
     this.machine = machine;
   }
 
+  /** As of the last `wallMs`. */
+  get isSkewed(): boolean {
+    return this.#isSkewed;
+  }
+
   wallMs(): number {
     const ownMs = this.machine.wallMs();
     const agreedMs = this.#agreedMs(ownMs);

@@ -4,7 +4,7 @@
 
 import type { ReportListener } from "../../peer/report-channel.ts";
 import type { Report, ReportQuestion } from "../../peer/report-codec.ts";
-import type { NodeId, Term } from "../../raft/types.ts";
+import { type NodeId, noNode, type Term } from "../../raft/types.ts";
 import { ConfirmedAnswers } from "../membership/confirmed-answers.ts";
 import type { ClusterClock } from "./cluster-clock.ts";
 import { HistoryCheck, type HistoryCheckOptions } from "./history-check.ts";
@@ -19,10 +19,14 @@ export interface MemberReportsOptions extends HistoryCheckOptions {
 interface Reading {
   /** A lower bound on the member's wall clock minus this process's monotonic clock. */
   readonly offsetMs: number;
-  readonly atMs: number;
+  /** When it was taken, or its link was last seen open. */
+  atMs: number;
 }
 
 const intervalMs = 1000;
+/** While the log and the leader have not changed for `idleAfterMs`. It lets a link become idle (peer/link-idleness.ts). */
+const idleIntervalMs = 60_000;
+const idleAfterMs = 5000;
 /** A question that is answered sooner is not repeated for a leader's next message. */
 const repeatMs = 50;
 /** How long a reading counts after its link has closed. */
@@ -39,6 +43,7 @@ export class MemberReports implements ReportListener {
   readonly #askedMs = new Map<NodeId, number>();
   readonly #unanswered = new Set<NodeId>();
   readonly #readings = new Map<NodeId, Reading>();
+  readonly #activity = { index: 0, leaderId: noNode, atMs: 0 };
 
   constructor(options: MemberReportsOptions) {
     this.#options = options;
@@ -55,13 +60,24 @@ export class MemberReports implements ReportListener {
   tick(): void {
     const { clock, member } = this.#options;
     this.history.tick();
+    const usualMs = this.#isIdle() ? idleIntervalMs : intervalMs;
     for (const { id } of member.members) {
       if (id === member.id) continue;
       const isUrgent = member.transport.isContested(id) || this.history.isWaitingFor(id);
-      if (clock.monotonicMs() - (this.#askedMs.get(id) ?? -Infinity) >= (isUrgent ? repeatMs : intervalMs))
+      if (clock.monotonicMs() - (this.#askedMs.get(id) ?? -Infinity) >= (isUrgent ? repeatMs : usualMs))
         this.ask(id);
     }
     this.setClock();
+  }
+
+  #isIdle(): boolean {
+    const { clock, member } = this.#options;
+    const { commitIndex: index, leaderId } = member.raft;
+    const activity = this.#activity;
+    const nowMs = clock.monotonicMs();
+    const hasChanged = index !== activity.index || leaderId !== activity.leaderId || leaderId === noNode;
+    if (hasChanged || clock.isSkewed) Object.assign(activity, { index, leaderId, atMs: nowMs });
+    return nowMs - activity.atMs >= idleAfterMs;
   }
 
   /** Role, leader or confirmed round may have changed. */
@@ -123,6 +139,8 @@ export class MemberReports implements ReportListener {
         standing,
         ...this.history.reportFor(from, question),
       });
+    // In an idle cluster, a question may mean that the other's clock has been set.
+    if (clock.monotonicMs() - (this.#askedMs.get(from) ?? Infinity) >= idleAfterMs) this.ask(from);
     if (!question.wantsConfirmation) return send(member.raft.role === "leader" ? "leader" : "other");
     this.#confirmations.add(member.raft, clock.monotonicMs(), null, (error) => {
       if (error === null) send("confirmed-leader");
@@ -157,7 +175,8 @@ export class MemberReports implements ReportListener {
     const { reports } = member.transport;
     if (reports.isOlder(id)) return Infinity;
     const reading = this.#readings.get(id);
-    const isRecent = clock.monotonicMs() - (reading?.atMs ?? 0) < readingLifeMs;
-    return isRecent || reports.reaches(id) ? reading?.offsetMs : undefined;
+    if (reading === undefined) return undefined;
+    if (reports.reaches(id)) reading.atMs = clock.monotonicMs();
+    return clock.monotonicMs() - reading.atMs < readingLifeMs ? reading.offsetMs : undefined;
   }
 }

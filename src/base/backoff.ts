@@ -8,6 +8,8 @@ const pausesMs = {
   call: { first: 20, longest: 500 },
   /** Sending a state or a part of the log to another node or to the archive. */
   transfer: { first: 250, longest: 5000 },
+  /** A login that was refused, which only an operator can change. */
+  login: { first: 100, longest: 30_000 },
   /** Loading a state from files. */
   load: { first: 200, longest: 60_000 },
   /** Writing a state to a file. */

@@ -13,6 +13,7 @@ import type { LinkCalls } from "../forwarding/link-calls.ts";
 import type { LogPosition } from "../forwarding/proxy-origin.ts";
 import type { ChosenLinks } from "../forwarding/remote-shard-proxy.ts";
 import { type Network } from "../peer/connection.ts";
+import { isRefusedToken } from "../peer/refused-logins.ts";
 import type { ProxyResponse } from "../peer/proxy-codec.ts";
 import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
 import type { ShardNode } from "../shard-state/remote-shard.ts";
@@ -104,7 +105,8 @@ export class ClusterLinks implements ChosenLinks {
   get failure(): string {
     if (this.home?.isLinked === true && this.isAgreed) return "";
     const ofSeeds = this.#join.failures;
-    return ofSeeds.find((text) => /^[A-Z]{3,} /.test(text)) ?? (this.home?.failure || (ofSeeds[0] ?? ""));
+    const refusal = ofSeeds.find((text) => /^[A-Z]{3,} /.test(text) || isRefusedToken(text));
+    return refusal ?? (this.home?.failure || (ofSeeds[0] ?? ""));
   }
 
   /** To be called periodically. */

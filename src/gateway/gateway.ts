@@ -32,7 +32,7 @@ import { hasRemoteShards } from "../shard-state/sharded-cluster.ts";
 import { ClusterLinks, type ClusterLinksOptions } from "./cluster-links.ts";
 import { ClusterMap } from "./cluster-map.ts";
 import { HomeCalls } from "./home-calls.ts";
-import { isRefusedLogin } from "./join-addresses.ts";
+import { isRefusedLogin, isRefusedToken } from "../peer/refused-logins.ts";
 import { Logins, type LoginsOptions } from "./logins.ts";
 import type { MemberView } from "./protocol.ts";
 import type { ShardWatch } from "./shard-watch.ts";
@@ -293,6 +293,7 @@ export class Gateway implements Forwarder {
   waitRefusal(): string {
     const { failure, home, isAgreed, joinProblem } = this.links;
     if (isRefusedLogin(failure)) return gatewayErrors.loginRefused;
+    if (isRefusedToken(failure)) return gatewayErrors.tokenOutdated;
     return joinProblem === "" || (isAgreed && home?.isLinked === true)
       ? errors.clusterDown
       : gatewayErrors.otherCluster;

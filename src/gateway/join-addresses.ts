@@ -11,10 +11,10 @@ import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { addressesOf, findSharedNames } from "../node/membership/join-addresses.ts";
 import type { Network } from "../peer/connection.ts";
+import { isRefusedUser } from "../peer/refused-logins.ts";
 import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
 import { noNode } from "../raft/types.ts";
 import { gatewayErrors } from "../resp/gateway-errors.ts";
-import { linkErrors } from "../resp/link-errors.ts";
 import { addressParts } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import type { KnownMembers } from "./known-members.ts";
@@ -49,18 +49,6 @@ interface Seed {
 
 const resolveIntervalMs = 1000;
 const askIntervalMs = 1000;
-const refusedUser = /^(WRONGPASS|NOAUTH|NOPERM) /;
-const credentialErrors = [
-  "DENIED ",
-  gatewayErrors.clusterPassword,
-  linkErrors.tokenRequired,
-  linkErrors.notEncrypted,
-];
-
-/** Whether a link has failed because the node wants another user, password, token or certificate from the gateway. */
-export function isRefusedLogin(failure: string): boolean {
-  return refusedUser.test(failure) || credentialErrors.some((text) => failure.startsWith(text));
-}
 
 /** One for each `ClusterLinks`. */
 export class JoinAddresses {
@@ -165,7 +153,7 @@ export class JoinAddresses {
     const isPatient =
       !isMost(own) || clock.monotonicMs() - this.#firstAnswerMs < config.get("response-timeout");
     // An open cluster may have taken the address of one that refuses the gateway's login.
-    const isRefused = failures.filter((text) => refusedUser.test(text)).length >= own.length;
+    const isRefused = failures.filter(isRefusedUser).length >= own.length;
     if (!hasServed && (isRefused || (isOpen && isPatient))) return { kind: "wait", problem };
     this.#servedName ??= own[0]!.answer!.clusterName ?? "";
     this.#isConfirmed = isMost(own) || (own.length > 0 && own.every(({ answer }) => this.#isPinned(answer!)));

@@ -64,6 +64,14 @@ export function gatewayLinksIn(fields: InfoFields): readonly GatewayLink[] | nul
   });
 }
 
+/** The gateways whose logins a node has refused lately, each as words for a finding. */
+export function refusedGatewaysIn(fields: InfoFields): readonly string[] {
+  return [...fields].flatMap(([name, value]) => {
+    const parts = partsOf(value);
+    return /^refused_gateway\d+$/.test(name) ? `${parts.get("host")} (user ${parts.get("user")})` : [];
+  });
+}
+
 /** Merges the links of the nodes of all shards by the gateways' ids. The result is sorted by address. */
 export function gatewayViews(nodes: readonly LinkedNode[]): readonly GatewayView[] {
   const leaders = nodes.filter(({ role, gateways }) => role === "leader" && gateways !== null);
@@ -142,6 +150,25 @@ export function gatewayFindings(
       ),
     ];
   });
+}
+
+/** Gateways that cannot log in. */
+export function refusedGatewayFindings(
+  nodes: readonly (LinkedNode & { readonly refusedGateways: readonly string[] })[],
+): readonly Finding[] {
+  const refusing = nodes.find(({ refusedGateways }) => refusedGateways.length > 0);
+  if (refusing === undefined) return [];
+  const names = [...new Set(nodes.flatMap(({ refusedGateways }) => refusedGateways))];
+  return [
+    {
+      // Manual: `refuse the login of` A [gateway's user](gateway.md#security) is deleted or disabled, or has another password. The finding ends a minute after its last attempt.
+      severity: "risk",
+      text: `The nodes refuse the login of ${names.length === 1 ? "a gateway" : "gateways"} at ${names.slice(0, namesMax).join(", ")}, whose clients get LOADING.`,
+      advice:
+        "Give the gateway a new gateway-token, or restore its user. If it is no longer needed, stop it.",
+      command: `vlot token --gateway ${refusing.address}`,
+    },
+  ];
 }
 
 /** Gateways that log in as `default`, in a cluster that has passwords. */

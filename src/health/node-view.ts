@@ -8,7 +8,7 @@ import { formatAddress } from "../config/parse-value.ts";
 import { archiveIn, type ArchiveView } from "./archive-view.ts";
 import { busyLeaderIn, type BusyLeaderView } from "./busy-leader.ts";
 import { copiesIn, type CopiesView } from "./copy-rules.ts";
-import { type GatewayLink, gatewayLinksIn } from "./gateway-view.ts";
+import { type GatewayLink, gatewayLinksIn, refusedGatewaysIn } from "./gateway-view.ts";
 import { type InfoFields, InfoSections, partsOf } from "./info-fields.ts";
 import { kindIn, type MemberKind, type NamedMember, roleIn } from "./member-roles.ts";
 import { prefixesIn, type PrefixView } from "./prefix-rules.ts";
@@ -120,6 +120,7 @@ export interface NodeView extends MemberKind, CopiesView {
   readonly requiresToken: boolean;
   /** The gateways that have a link to it; null if it does not say. */
   readonly gateways: readonly GatewayLink[] | null;
+  readonly refusedGateways: readonly string[];
   /** Whom it takes for the leader; -1 for nobody, null if it does not answer. */
   readonly leaderId: number | null;
   /** What its leader is busy with; null if it is not. */
@@ -189,6 +190,7 @@ export function nodeView(
     tokenIds: answer.problem === null ? info.get("cluster_token_ids").split(",").filter(Boolean) : null,
     requiresToken: info.get("cluster_token_required") === "yes",
     gateways: gatewayLinksIn(info.section("Gateways")),
+    refusedGateways: refusedGatewaysIn(info.section("Gateways")),
     archive: archiveIn((field) => info.get(field)),
     archiveUrl: bytesOf(answer.settings?.get("archive-url") ?? "").toString("utf8") || null,
   };

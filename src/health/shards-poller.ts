@@ -14,7 +14,7 @@ import { differentArchives } from "./archive-rules.ts";
 import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
 import { recoverAdvice, restoreAdvice } from "./empty-nodes.ts";
 import { type Finding, worstFirst } from "./finding.ts";
-import { gatewayFindings, gatewayUserFindings } from "./gateway-view.ts";
+import { gatewayFindings, gatewayUserFindings, refusedGatewayFindings } from "./gateway-view.ts";
 import { InfoSections } from "./info-fields.ts";
 import type { NodeView } from "./node-view.ts";
 import { differentPasswordNeeds, differentPasswords, differentShardOptions } from "./option-rules.ts";
@@ -94,6 +94,7 @@ export class ShardsPoller {
       ...differentPasswords(this.#alone.answers),
       ...tokenFindings(seen.nodes),
       ...gatewayFindings(seen.nodes),
+      ...refusedGatewayFindings(seen.nodes),
       ...gatewayUserFindings(seen.nodes),
     ];
     const view = { ...seen, findings: worstFirst(findings) };
@@ -136,6 +137,7 @@ export class ShardsPoller {
       ...tokenFindings(nodes),
       ...differentShardOptions(nodes),
       ...gatewayFindings(nodes),
+      ...refusedGatewayFindings(nodes),
       ...gatewayUserFindings(nodes),
       ...unpinnedPrefixes(nodes, shards.filter(({ slots }) => slots !== "").length),
       ...idle.filter((shard) => shard.nodes.length > 0).map((shard) => shardWithoutSlots(shard.nodes)),

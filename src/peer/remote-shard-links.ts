@@ -7,6 +7,7 @@
 // on demand, and closed when it has been idle for a while.
 
 import { remoteShardLinksLevel } from "../base/version.ts";
+import { Backoff } from "../base/backoff.ts";
 import type { Timer } from "../base/clock.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import type { NodeId } from "../raft/types.ts";
@@ -28,6 +29,7 @@ import { PeerTrace } from "./peer-trace.ts";
 import type { FrameItems, ProxyRequestItem, ProxyResponse } from "./proxy-codec.ts";
 import { decodeRequests, decodeResponses } from "./proxy-decoder.ts";
 import { ProxySender } from "./proxy-sender.ts";
+import { isRefusedLogin, isRefusedToken } from "./refused-logins.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
 
 /** A node of another shard. */
@@ -105,6 +107,7 @@ export class RemoteShardLinks {
       const problem = link === null ? null : problemOf(link);
       if (problem !== null) link?.breakSoon(problem);
     }
+    for (const outgoing of this.#byNumber.values()) outgoing.endRefusal();
   }
 
   /** The number of the link to `node`, which need not be open. */
@@ -245,6 +248,9 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   #handshake: Handshake | null = null;
   #version: number;
   #retry: Timer | null = null;
+  /** For a gateway whose login is refused, and the login that it has tried last. */
+  readonly #refusals = new Backoff("login");
+  #refusedLogin = "";
   lastFailure = "";
 
   constructor(
@@ -275,7 +281,21 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
 
   open(): void {
     this.usedMs = this.#environment.clock.monotonicMs();
-    if (this.sender === null) this.#connect();
+    if (this.sender !== null) return;
+    if (this.#refusals.failureCount > 0 && this.#login !== this.#refusedLogin) this.endRefusal();
+    this.#connect();
+  }
+
+  /** The login may have changed, so the next attempt need not wait. */
+  endRefusal(): void {
+    if (this.#refusals.failureCount === 0) return;
+    this.#refusals.reset();
+    this.#retry?.cancel();
+    this.#retry = null;
+  }
+
+  get #login(): string {
+    return JSON.stringify(this.#environment.options.credentials);
   }
 
   #connect(): void {
@@ -306,8 +326,13 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
     const trace = new PeerTrace(logger, this.#node.id);
     this.#handshake = null;
     this.lastFailure = "";
+    this.#refusals.reset();
     this.isTooOld = false;
-    const link = new Link(connection, { clock, frameBytesMax, heartbeats, trace }, this);
+    const link = new Link(
+      connection,
+      { clock, frameBytesMax, heartbeats, trace, version: this.#version },
+      this,
+    );
     this.link = link;
     this.sender = new ProxySender(link, frameType.proxyRequests, this.#environment, this.#version);
     logger.verbose(`${this.#name} connected`);
@@ -322,14 +347,17 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   }
 
   failed(reason: string): void {
-    const { clock, logger } = this.#environment;
+    const { clock, gatewayHello, logger } = this.#environment;
     this.#handshake = null;
     const spoken = versionSpoken(reason) ?? this.#version;
     this.isTooOld = spoken < peerVersionOf(remoteShardLinksLevel);
     this.#version = this.isTooOld ? peerVersionOf(this.#environment.featureLevel) : spoken;
     if (reason !== this.lastFailure) logger.notice(`${this.#name} cannot connect: ${reason}`);
     this.lastFailure = reason;
-    this.#retry = clock.after(pauseMs, () => {
+    const isRefused = gatewayHello !== undefined && (isRefusedLogin(reason) || isRefusedToken(reason));
+    if (isRefused) this.#refusedLogin = this.#login;
+    else this.#refusals.reset();
+    this.#retry = clock.after(isRefused ? this.#refusals.failed() : pauseMs, () => {
       this.#retry = null;
       this.#listener.changed();
     });
@@ -381,7 +409,7 @@ export class RemoteShardSession implements ProxySession, LinkOwner {
 
   constructor(
     connection: Connection,
-    hello: Pick<Hello, "address" | "from" | "version">,
+    hello: Pick<Hello, "address" | "channel" | "from" | "version">,
     {
       clock,
       heartbeats,
@@ -396,7 +424,9 @@ export class RemoteShardSession implements ProxySession, LinkOwner {
     this.#owner = owner;
     const { frameBytesMax } = options;
     const trace = new PeerTrace(logger, hello.from);
-    this.link = new Link(connection, { clock, frameBytesMax, heartbeats, trace }, this);
+    // Blocked clients of another shard rely on their link, which is closed anyway when it is unused.
+    const idling = hello.channel === "gateway" ? { version: hello.version } : {};
+    this.link = new Link(connection, { clock, frameBytesMax, heartbeats, trace, ...idling }, this);
     this.sender = new ProxySender(
       this.link,
       frameType.proxyResponses,

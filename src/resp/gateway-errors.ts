@@ -9,6 +9,8 @@ export const gatewayErrors = {
   otherCluster:
     "LOADING The addresses in this gateway's join do not all belong to its cluster: see its log, or /readyz",
   loginRefused: "LOADING The nodes refuse this gateway's login: see its log, or /readyz",
+  tokenOutdated:
+    "LOADING This gateway's gateway-token is not from the nodes' cluster-token: give it a new one from vlot token --gateway",
   clusterPassword:
     "ERR a gateway must not use the nodes' cluster-password: create a user with ACL SETUSER gateway on >password +raft.gateway",
   tooManyLinks:

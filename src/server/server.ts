@@ -287,7 +287,8 @@ export class Server implements ServerPort, ClientHost {
         history: this.#history.fields,
         figures: () => this.#figures(),
         nodes: () => cluster.slots(link),
-        gateways: () => this.#options.node?.gatewayFields() ?? null,
+        gateways: () =>
+          this.#options.node?.gatewayFields()?.concat(this.access.refusedGateways.fields) ?? null,
         databases,
       },
       sections,

@@ -64,9 +64,11 @@ export function holderFault(id: string, certificate: X509Certificate): string {
     : otherTokenFault(otherId, id);
 }
 
+export const otherToken = "the remote end has another cluster-token";
+
 /** As a clause about the remote end. */
 export function otherTokenFault(remoteId: string, ownId: string): string {
-  return `the remote end has another cluster-token: its id is ${remoteId}, and here it is ${ownId}`;
+  return `${otherToken}: its id is ${remoteId}, and here it is ${ownId}`;
 }
 
 /** The name by which a client's first message asks for the keys of a token (SNI). */

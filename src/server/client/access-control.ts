@@ -26,6 +26,7 @@ import { databaseCount } from "../../keyspace/database-count.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
 import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import type { Statistics } from "../metrics/statistics.ts";
+import { RefusedGateways } from "../metrics/refused-gateways.ts";
 import type { UsersSource } from "./login-confirmation.ts";
 
 export interface AccessOptions {
@@ -64,6 +65,7 @@ interface NotedDenial extends Pick<DeniedAttempt, "kind" | "object" | "user"> {
 
 export class AccessControl implements AccessPort {
   readonly denials: DenialLog;
+  readonly refusedGateways: RefusedGateways;
   readonly #options: AccessOptions;
   /** Hash of requirepass; null without one. */
   #nodePassword: string | null;
@@ -85,6 +87,7 @@ export class AccessControl implements AccessPort {
     const { config } = options;
     this.#options = options;
     this.denials = new DenialLog(config.watch("acllog-max-len"));
+    this.refusedGateways = new RefusedGateways(options.logger, options.wallMs);
     this.#nodePassword = hashOf(config.get("requirepass"));
     this.#default = this.#findDefault();
     this.#letNodesIn = this.#letsNodesIn;

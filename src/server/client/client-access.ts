@@ -1,6 +1,7 @@
 // The user of a connection and its permissions. The user is the one that its certificate names, or else `default` until it logs in. While
 // `default` needs a password, a connection that has not logged in may do nothing.
 
+import { gatewayCommand } from "../../commands/raft/gateway.ts";
 import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { type Denial, deniedObjectOf } from "../../engine/permissions/permission.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
@@ -31,6 +32,8 @@ export class ClientAccess implements ClientAccessPort {
   #userId = defaultUserName;
   /** It has given a password, or none was needed when it came. */
   #hasLoggedIn = false;
+  /** Of the last login, if that has failed. */
+  #failedUser: string | null = null;
 
   constructor(client: Client, access: AccessControl) {
     this.#client = client;
@@ -61,7 +64,8 @@ export class ClientAccess implements ClientAccessPort {
   }
 
   noteMissingToken(): void {
-    this.#access.noteMissingToken(this.#client.address);
+    // With a gateway-token, it is the login that has failed.
+    if (this.#client.encryption?.tokenId === undefined) this.#access.noteMissingToken(this.#client.address);
   }
 
   /** Its user has been deleted, or its login was found to be invalid. */
@@ -80,6 +84,7 @@ export class ClientAccess implements ClientAccessPort {
 
   logIn(login: Login): boolean {
     const identity = this.#access.identify(login);
+    this.#failedUser = identity === null ? login.user : null;
     if (identity === null) {
       this.#access.noteDenial(this.#client, { kind: "auth", object: login.command, user: login.user });
       return false;
@@ -121,6 +126,8 @@ export class ClientAccess implements ClientAccessPort {
 
   /** The error reply if the command is not allowed, else null. With `isTold`, the denial is recorded for ACL LOG. */
   refusalOf(found: FoundCommand, args: GivenArguments, isTold: boolean): string | null {
+    if (found.command === gatewayCommand && (isTold || this.#failedUser !== null))
+      this.#recordGateway(found, args);
     if (this.isUnrestricted && !found.isForNodes) return null;
     if (!this.isLoggedIn) return found.command.flags.includes("no_auth") ? null : this.#loginRefusal(found);
     if (found.isForNodes) return errorFor.unknownCommand(stringsOf(args));
@@ -128,6 +135,13 @@ export class ClientAccess implements ClientAccessPort {
     const denial = this.#access.denialFor(this.#identity, found, args, transaction.nextDatabase(dbIndex));
     if (denial !== null && isTold) this.#note(denial, found, stringsOf(args));
     return denial?.text ?? (this.#mustWait(found) ? errors.noAuth : null);
+  }
+
+  #recordGateway(hello: FoundCommand, args: GivenArguments): void {
+    const { refusedGateways } = this.#access;
+    const isDenied = this.isLoggedIn && this.#access.denialFor(this.#identity, hello, args, 0) !== null;
+    const user = this.#failedUser ?? (isDenied ? this.user : null);
+    if (user !== null) refusedGateways.record(this.#client.address, user);
   }
 
   #loginRefusal({ command }: FoundCommand): string {

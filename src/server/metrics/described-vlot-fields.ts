@@ -357,6 +357,10 @@ export const vlotSections = [
         "Each gateway: its `id`, which is the same on all nodes; its `addr`, `version`, `user` and `clients`; the member that relays the link (`via`, or 0); `connected_seconds`; and the id of its `token`.",
         "gateway<n>",
       ],
+      [
+        "The `host` and `user` of each gateway whose login was refused within the last minute.",
+        "refused_gateway<n>",
+      ],
     ],
   },
   {

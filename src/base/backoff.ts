@@ -10,6 +10,8 @@ const pausesMs = {
   transfer: { first: 250, longest: 5000 },
   /** A login that was refused, which only an operator can change. */
   login: { first: 100, longest: 30_000 },
+  /** Testing whether large packets pass a path that has dropped them. */
+  pathTest: { first: 2000, longest: 30_000 },
   /** Loading a state from files. */
   load: { first: 200, longest: 60_000 },
   /** Writing a state to a file. */

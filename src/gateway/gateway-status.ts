@@ -54,6 +54,7 @@ const agreement: AgreementStatus = {
   clockSkewMs: 0,
   timeAheadMs: 0,
   takenAddress: null,
+  vanishedAddress: null,
   awaitedVoterCount: 0,
   joinRefusal: null,
   unreachedAddress: null,

@@ -67,5 +67,8 @@ export interface Network {
   resolve?(name: string, timeoutMs: number, done: (addresses: readonly string[]) => void): void;
 }
 
+/** Why a dial fails whose connection was accepted. The first messages of TLS are large packets. */
+export const handshakeTimeout = "connection timed out in the TLS handshake";
+
 /** The `remoteAddress` of a connection that was reset before its address could be read. */
 export const unknownHost = "?";

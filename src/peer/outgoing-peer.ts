@@ -21,6 +21,8 @@ export interface PeerStatistics {
   /** Attempts to open it that failed, and that succeeded. */
   readonly connectErrors: number;
   readonly connectOks: number;
+  /** How often the bulk link has been lost, or could not be opened. */
+  readonly bulkFailures: number;
   /** Bytes that wait on all three links. */
   readonly queuedBytes: number;
   /** Why the last attempt to open it has failed; "" while it is open. */
@@ -53,6 +55,7 @@ export class OutgoingPeer implements OutgoingOwner {
   readonly #rivals = new Map<string, number>();
   /** The member has answered a question that was sent then, on the monotonic clock. */
   #provenAliveMs = -Infinity;
+  #bulkLosses = 0;
 
   constructor(environment: LinkEnvironment, member: Member, owner: PeerOwner) {
     this.#environment = environment;
@@ -138,6 +141,7 @@ export class OutgoingPeer implements OutgoingOwner {
       lastConnectedMs,
       connectErrors,
       connectOks,
+      bulkFailures: this.#bulkLosses + this.bulk.connectErrors,
       queuedBytes,
       failure: this.control.lastFailure,
     };
@@ -181,6 +185,7 @@ export class OutgoingPeer implements OutgoingOwner {
   }
 
   lost(link: OutgoingLink): void {
+    if (link === this.bulk) this.#bulkLosses++;
     const sender = this.#proxySender;
     if (link.channel === "proxy" && sender !== null) {
       this.#proxySender = null;

@@ -271,6 +271,11 @@ export class Transport {
     return claimed ?? (control?.link == null ? null : control.address);
   }
 
+  /** The host from which node `id` has opened its control link; "" without one. */
+  callingHostOf(id: NodeId): string {
+    return this.#incoming.get(id, "control")?.link.remoteAddress ?? "";
+  }
+
   /** As `OutgoingPeer.isContested`. */
   isContested(id: NodeId): boolean {
     return this.#members.get(id)?.isContested === true;

@@ -193,7 +193,8 @@ function withMemory(state: RaftState, response: AppendEntriesResponse): AppendEn
 }
 
 function withLoading(state: RaftState, response: AppendEntriesResponse): AppendEntriesResponse {
-  const isTold = state.isLoading && rulesAt(levelOf(state.memberships.effective)).reportsLoading;
+  const isTold =
+    (state.isLoading || state.isUnfit) && rulesAt(levelOf(state.memberships.effective)).reportsLoading;
   return isTold ? { ...response, loading: true } : response;
 }
 

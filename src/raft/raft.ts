@@ -35,7 +35,7 @@ import { appendAsLeader, appendMembership } from "./roles.ts";
 import { RaftState } from "./state.ts";
 import { stepMessage } from "./step.ts";
 import type { TransferRefusal } from "./transfer.ts";
-import { beginTransfer, handOverWhenUnfit } from "./transfer.ts";
+import { beginTransfer, handOverWhenUnfit, stepAsideWithout } from "./transfer.ts";
 import type {
   Entry,
   HardState,
@@ -254,6 +254,15 @@ export class Raft {
     return beginTransfer(this.#state, to);
   }
 
+  /**
+   * The followers `stalledIds` answer heartbeats, but get no entries. A leader that has no majority without them steps down, if the other
+   * voters can elect one of themselves, and leaves leading to them for a while. Returns whether it has.
+   */
+  stepAsideWithout(stalledIds: readonly NodeId[], nowMs: number): boolean {
+    this.#state.advanceTo(nowMs);
+    return stepAsideWithout(this.#state, stalledIds);
+  }
+
   /** Starts an election at once, without PreVote, as if the leader had asked for it; nothing happens on a leader. */
   campaignNow(nowMs: number): CampaignRefusal | null {
     const state = this.#state;
@@ -362,7 +371,7 @@ export class Raft {
     state.advanceTo(nowMs);
     if (state.role !== "follower" || state.leaderId === noNode) return;
     state.leaderHeardMs = -Infinity;
-    if (!state.mayCampaign || state.isFull || state.ledInVain) return;
+    if (!state.mayCampaign || state.isFull || state.letsOthersLead) return;
     const freeMs = Math.max(state.nowMs, state.promise.endMs);
     const soonMs = freeMs + state.random.below(leaderLostSpreadMs);
     if (soonMs < state.electionDeadlineMs) state.electionDeadlineMs = soonMs;

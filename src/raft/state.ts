@@ -78,6 +78,8 @@ export class RaftState {
   savingVoteSinceMs: number | null = null;
   /** This node led last and could commit nothing (`stepAsideInVain`); until something commits others go first. */
   ledInVain = false;
+  /** Until then others go first too, and this node is no successor: its entries have not reached a majority (`stepAsideWithout`). */
+  unfitUntilMs = -Infinity;
   /** When to ask for an election unless a leader is heard or a vote granted before. */
   electionDeadlineMs = 0;
 
@@ -169,8 +171,17 @@ export class RaftState {
     const { electionTimeoutMs } = this.tuning;
     const timeoutMs = Math.max(electionTimeoutMs, this.backoffMs);
     this.#setElectionDeadline(timeoutMs, Math.ceil(timeoutMs / 2));
-    if (this.ledInVain) this.electionDeadlineMs += inVainPatience * electionTimeoutMs;
+    if (this.letsOthersLead) this.electionDeadlineMs += inVainPatience * electionTimeoutMs;
     else if (this.isFull) this.electionDeadlineMs += fullPatience * electionTimeoutMs;
+  }
+
+  /** This node has stepped aside, and asks for an election only if no other node wins one. */
+  get letsOthersLead(): boolean {
+    return this.ledInVain || this.isUnfit;
+  }
+
+  get isUnfit(): boolean {
+    return this.nowMs < this.unfitUntilMs;
   }
 
   /**

@@ -23,6 +23,9 @@ import { noNode } from "./types.ts";
 export type TransferRefusal =
   "not-leader" | "transferring" | "unknown-id" | "target-full" | "target-loading" | "target-witness";
 
+/** For so many election timeouts, a leader whose entries have reached no majority is not to lead again. */
+const unfitTimeouts = 60;
+
 /** The voter that is to lead after this leader. One that has missed two heartbeats may be gone. */
 export function successorOf({ peers, nowMs, heartbeatIntervalMs }: RaftState): Progress | undefined {
   return peers.successor(nowMs - 2 * heartbeatIntervalMs);
@@ -88,6 +91,23 @@ export function stepAsideInVain(state: RaftState): void {
   if (!state.peers.isMajorityFullBefore(state.termStartIndex)) return;
   state.ledInVain = true;
   becomeFollower(state, state.currentTerm, noNode);
+}
+
+/** As `Raft.stepAsideWithout`. If the others are no majority, this leader stays: it can still serve reads. */
+export function stepAsideWithout(state: RaftState, stalledIds: readonly NodeId[]): boolean {
+  const { memberships, nowMs, peers, tuning } = state;
+  if (state.role !== "leader") return false;
+  const heard = peers.all.filter(
+    ({ heardMs, voting }) => voting && nowMs - heardMs < tuning.electionTimeoutMs,
+  );
+  const reachedCount =
+    heard.filter(({ id }) => !stalledIds.includes(id)).length + Number(memberships.selfIsVoter);
+  if (2 * reachedCount > memberships.voterCount || 2 * heard.length <= memberships.voterCount) return false;
+  const successor = successorOf(state);
+  if (successor !== undefined) tellToTakeOver(state, successor.id);
+  state.unfitUntilMs = nowMs + unfitTimeouts * tuning.electionTimeoutMs;
+  becomeFollower(state, state.currentTerm, noNode);
+  return true;
 }
 
 /** Sends TimeoutNow; this leader reads by lease no more for now. */

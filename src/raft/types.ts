@@ -250,7 +250,7 @@ export interface AppendEntriesResponse extends MessageBase {
   readonly leaseEndMs?: number;
   /** For people: how many milliseconds the follower's disk took, when that was long. */
   readonly diskMs?: number;
-  /** The follower could not serve soon as a leader (`Raft.setLoading`). From feature level 16 on. */
+  /** The follower could not serve soon as a leader (`Raft.setLoading`, `Raft.stepAsideWithout`). From feature level 16 on. */
   readonly loading?: true;
   /** By how much the data may still grow on the follower's disk. Left out while that is no concern. From feature level 17 on. */
   readonly growthBytes?: number;

@@ -361,6 +361,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     agreement: {
       ...{ problems: [], stalledMs: 0, missingIndex: 0, clockSkewMs: 0, timeAheadMs: 0 },
       ...{ lostWrites: null, foreignCall: null, takenAddress: null, awaitedVoterCount: 0 },
+      vanishedAddress: null,
       ...{ joinRefusal: null, unreachedAddress: null },
     },
     halt: null,
@@ -398,6 +399,8 @@ function statusOf(cluster: FakeCluster): RaftStatus {
         matchIndex: 11,
         isFull: false,
         mismatch: null,
+        dropsLargePackets: false,
+        callingHost: "",
       },
     ],
     log: {

@@ -17,6 +17,7 @@ export function agreementOf(
     | "joinCheck"
     | "members"
     | "progress"
+    | "reachability"
     | "relocation"
     | "replica"
     | "reports"
@@ -49,6 +50,7 @@ export function agreementOf(
     problems: (Object.keys(holds) as Problem[]).filter((problem) => holds[problem]),
     joinRefusal: member?.joinCheck.refusal ?? null,
     unreachedAddress: member?.members.length === 0 ? member.relocation.address : null,
+    vanishedAddress: member?.reachability.vanishedAddress ?? null,
     missingIndex: member?.reports.history.missingIndex ?? 0,
     foreignCall: member === null ? null : initGuard.calls.recent,
     ...{ stalledMs, clockSkewMs, timeAheadMs, lostWrites, takenAddress, awaitedVoterCount },

@@ -37,6 +37,7 @@ export function memberJobs(options: MemberJobsOptions): readonly Job[] {
     awaitedNodesWarning(options),
     { tick: () => removalCheck.tick() },
     { tick: () => member.reachability.tick() },
+    { tick: () => member.stalledFollowers.tick() },
     { tick: () => raiseLevel(member, options) },
     { tick: () => endLateRequests(options) },
     { tick: () => member.administration.tick() },

@@ -11,6 +11,7 @@ import type { LinkJudge } from "../../peer/connection.ts";
 import { awaitedNodes } from "../membership/copies.ts";
 import { JoinCheck } from "../membership/join-check.ts";
 import { Reachability } from "../membership/reachability.ts";
+import { StalledFollowers } from "../membership/stalled-followers.ts";
 import { VoterCount } from "../membership/voter-count.ts";
 import { MemorySpace } from "../space/memory-space.ts";
 import { StateRelease } from "../repair/state-release.ts";
@@ -142,6 +143,7 @@ export class ClusterMember {
   readonly #options: ClusterMemberOptions;
   readonly relocation: Relocation;
   readonly reachability: Reachability;
+  readonly stalledFollowers: StalledFollowers;
   readonly joinCheck: JoinCheck;
   readonly #gate: EntryGate;
   #members: readonly Member[] = [];
@@ -180,6 +182,7 @@ export class ClusterMember {
     const linkOptions = transportOptionsOf(config, formatAddress(identity.address));
     this.relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });
     this.reachability = new Reachability({ ...options, member: this });
+    this.stalledFollowers = new StalledFollowers({ ...options, member: this });
     this.joinCheck = new JoinCheck({ ...options, member: this });
     this.exchange = newExchange(this, options);
     this.reports = new MemberReports({ ...options, member: this, faultFound: options.events.historyFault });

@@ -1,10 +1,13 @@
 // A member that others do not reach where it is listed moves to the address that leads to them (relocation.ts), once one of them has reached it
-// there. It gives up only an address that is of no use: a loopback address, or one at which no member has called it since its start.
+// there. It gives up only an address that is of no use: a loopback address, one that its machine no longer has, or one at which no member
+// has called it since its start.
 //
-// It checks when a node is about to join (join-check.ts), and when a member that it reaches has never called it. A new member that has not
-// been reached knows no members, so it asks the nodes in `join`.
+// It checks when a node is about to join (join-check.ts), when a member that it reaches has never called it, and while its address has
+// vanished. A new member that has not been reached knows no members, and all members may have new addresses, so it also asks the nodes in `join`.
+//
+// A copy of a running machine loses its address too. It does not move, because the other node still reaches its process at that address.
 
-import { isLoopbackHost } from "../../base/ip-address.ts";
+import { isIpAddress, isIpv4, isLoopbackHost } from "../../base/ip-address.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
@@ -37,14 +40,28 @@ export class Reachability {
   readonly #dueMs = new Map<string, number>();
   /** The addresses about which a warning has been logged. */
   readonly #warned = new Set<string>();
+  /** Since when the announced host has been missing from the machine's addresses. */
+  #vanishedSinceMs = Infinity;
+  /** The machine's addresses before that. */
+  #formerHosts: readonly string[] = [];
+  #pollDueMs = 0;
+  /** The addresses that are being asked because of that. */
+  readonly #asked = new Set<string>();
 
   constructor(options: ReachabilityOptions) {
     this.#options = options;
   }
 
+  /** The address that this node announces, if its machine no longer has it; otherwise null. */
+  get vanishedAddress(): Address | null {
+    const own = this.#options.member.relocation.address;
+    return own !== null && hasVanished(own, this.#hosts) ? own : null;
+  }
+
   /** To be called periodically. O(members). */
   tick(): void {
     const { clock, config, logger } = this.#options;
+    this.#pollOwnAddress();
     for (const peer of this.#silentPeers()) {
       const name = formatAddress(peer);
       const nextMs = (): number => clock.monotonicMs() + patienceTimeouts * config.get("election-timeout");
@@ -61,6 +78,40 @@ export class Reachability {
         );
       });
     }
+  }
+
+  #pollOwnAddress(): void {
+    const { clock, config, member } = this.#options;
+    const [nowMs, timeoutMs] = [clock.monotonicMs(), config.get("election-timeout")];
+    if (nowMs < this.#pollDueMs) return;
+    this.#pollDueMs = nowMs + timeoutMs;
+    const [own, hosts] = [member.relocation.address, this.#hosts];
+    if (own === null || !hasVanished(own, hosts)) {
+      if (hosts.length > 0) this.#formerHosts = hosts;
+      this.#vanishedSinceMs = Infinity;
+      return;
+    }
+    this.#vanishedSinceMs = Math.min(this.#vanishedSinceMs, nowMs);
+    // Meanwhile the address may come back, or the members may refuse this node because a copy has taken its place.
+    if (nowMs - this.#vanishedSinceMs < patienceTimeouts * timeoutMs) return;
+    if (member.members.length === 1) return this.#moveAlone(own, hosts);
+    const others = member.members.filter(({ id }) => id !== member.id);
+    for (const peer of [...others, ...namedOthers(config, own)]) {
+      const name = formatAddress(peer);
+      if (this.#asked.has(name)) continue;
+      this.#asked.add(name);
+      this.check(peer, () => this.#asked.delete(name));
+    }
+  }
+
+  /** No other member can confirm an address, so it has to be a new one: the machine's other cards may lead nowhere. */
+  #moveAlone(own: Address, hosts: readonly string[]): void {
+    const host = hosts.find((each) => !this.#formerHosts.includes(each) && isIpv4(each) === isIpv4(own.host));
+    if (host !== undefined) this.#options.member.relocation.moveTo(host);
+  }
+
+  get #hosts(): readonly string[] {
+    return this.#options.announceableHosts?.() ?? [];
   }
 
   /** Whether the node at `peer` reaches this one. If not, this node moves where it can. */
@@ -94,10 +145,11 @@ export class Reachability {
   }
 
   #mayMove(own: Address, host: string): boolean {
-    const { announceableHosts, member } = this.#options;
-    if (host === own.host || announceableHosts?.().includes(host) !== true) return false;
+    const { member } = this.#options;
+    const hosts = this.#hosts;
+    if (host === own.host || !hosts.includes(host)) return false;
     this.#noticeCallers();
-    if (isLoopbackHost(own.host)) return true;
+    if (isLoopbackHost(own.host) || hasVanished(own, hosts)) return true;
     return !member.relocation.hasMoved && member.members.every(({ id }) => !this.#callerIds.has(id));
   }
 
@@ -113,6 +165,11 @@ export class Reachability {
     this.#noticeCallers();
     return members.flatMap(({ id }) => (this.#callerIds.has(id) ? [] : (transport.addressOf(id) ?? [])));
   }
+}
+
+/** `hosts` are those that the node may announce. */
+function hasVanished({ host }: Address, hosts: readonly string[]): boolean {
+  return isIpAddress(host) && !isLoopbackHost(host) && hosts.length > 0 && !hosts.includes(host);
 }
 
 /** Why `own` is not reached; null if it is, as far as can be told. */

@@ -48,6 +48,7 @@ export interface RelocationOptions {
   readonly logger: Logger;
   readonly network: Network;
   readonly advertised: Advertised;
+  readonly announceableHosts?: AnnounceableHosts | undefined;
   /** Whose hellos are to say where the node is reached. */
   readonly links: TransportOptions;
 }
@@ -110,8 +111,11 @@ export class Relocation {
   }
 
   #addressAfter(listed: Address): Address {
-    const address = this.#options.advertised(listed);
-    return this.#foundHost === null ? address : { ...address, host: this.#foundHost };
+    const { advertised, announceableHosts } = this.#options;
+    const address = advertised(listed);
+    // If the listed host vanishes under a running node, reachability.ts finds the next one: the default may not lead to the other nodes.
+    const isKept = this.#announced?.host === listed.host && (announceableHosts?.().length ?? 0) > 0;
+    return { ...address, host: this.#foundHost ?? (isKept ? listed.host : address.host) };
   }
 
   /** The address that this node announces, if the cluster has kept another member listed there; otherwise null. */

@@ -38,6 +38,7 @@ type ShownMember = Pick<
   | "sharding"
   | "snapshots"
   | "space"
+  | "stalledFollowers"
   | "tlsPortOf"
   | "trace"
   | "transport"
@@ -188,6 +189,8 @@ function peersOf(member: ShownMember, nowMs: number): PeerStatus[] {
         matchIndex: member.raft.matchIndexOf(id),
         isFull: full.has(id),
         mismatch: mismatchOf(member, id),
+        dropsLargePackets: member.stalledFollowers.dropsLargePackets(id),
+        callingHost: link?.state === "connected" ? "" : member.transport.callingHostOf(id),
       });
     },
   );

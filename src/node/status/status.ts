@@ -39,6 +39,8 @@ export interface AgreementStatus {
   readonly timeAheadMs: number;
   /** As `Relocation.takenAddress`. */
   readonly takenAddress: string | null;
+  /** As `Reachability.vanishedAddress`. */
+  readonly vanishedAddress: Address | null;
   /** `bootstrap-expect` while the cluster has too few voters to serve; otherwise 0. */
   readonly awaitedVoterCount: number;
   /** As `JoinCheck.refusal`. */
@@ -81,6 +83,10 @@ export interface PeerStatus {
   /** Its log takes no commands, for want of space on its disk; only the leader knows. */
   readonly isFull: boolean;
   readonly mismatch: Mismatch | null;
+  /** As in `StalledFollowers`. */
+  readonly dropsLargePackets: boolean;
+  /** The host from which it has opened a link to this node, while this node has none to it; otherwise "". */
+  readonly callingHost: string;
 }
 
 /** As in snapshots/disk-space.ts. */

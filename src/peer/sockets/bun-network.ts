@@ -7,7 +7,14 @@ import type { Socket as NodeSocket } from "node:net";
 import { assert } from "../../base/assert.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { isIpAddress } from "../../base/ip-address.ts";
-import { type Connection, type Dial, type DialHandlers, type Network, unknownHost } from "../connection.ts";
+import {
+  type Connection,
+  type Dial,
+  type DialHandlers,
+  type Network,
+  handshakeTimeout,
+  unknownHost,
+} from "../connection.ts";
 import { isTlsFault } from "../../tls/accept.ts";
 import { beginHandshake, type Exit } from "../../tls/dial.ts";
 import { HostNames } from "./host-names.ts";
@@ -267,6 +274,7 @@ class BunDial implements Dial {
   }
 
   #timedOut(): void {
+    if (this.#encrypting !== null) return this.#fail(handshakeTimeout);
     this.#fail(this.#address === null ? this.#unresolved("no answer in time") : "connection timed out");
   }
 

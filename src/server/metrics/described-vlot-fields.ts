@@ -198,6 +198,7 @@ export const vlotSections = [
         "raft_time_ahead_ms",
       ],
       ["With the problem `address-taken`: that address.", "raft_taken_address"],
+      ["The address that the node announces, while its machine no longer has it.", "raft_vanished_address"],
       ["With the problem `bootstrapping`: the option `bootstrap-expect`.", "raft_expected_voters"],
       ["Why a node has recently not been allowed to join.", "raft_refused_join"],
       [
@@ -231,7 +232,7 @@ export const vlotSections = [
         "raft_dropped_for_nodes",
       ],
       [
-        "Each other member: its `id`, `addr` and `port`, the `state` of the link, and whether it is `voting`. Where they apply, also `tls_port`, `promotable=no`, `spare`, `witness`, `priority`, `full` (its disk) and `mismatch`.",
+        "Each other member: its `id`, `addr` and `port`, the `state` of the link, and whether it is `voting`. Where they apply, also `tls_port`, `promotable=no`, `spare`, `witness`, `priority`, `full` (its disk), `large_packets=lost`, `calls_from` (its host, while only it has a link) and `mismatch`.",
         "raft_node<n>",
       ],
     ],

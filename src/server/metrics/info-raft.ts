@@ -142,6 +142,8 @@ function agreementFields({ agreement }: RaftStatus): readonly Field[] {
     ["raft_time_ahead_ms", agreement.timeAheadMs],
   ];
   if (agreement.takenAddress !== null) fields.push(["raft_taken_address", agreement.takenAddress]);
+  if (agreement.vanishedAddress !== null)
+    fields.push(["raft_vanished_address", formatAddress(agreement.vanishedAddress)]);
   if (agreement.awaitedVoterCount > 0) fields.push(["raft_expected_voters", agreement.awaitedVoterCount]);
   if (agreement.joinRefusal !== null)
     fields.push(["raft_refused_join", agreement.joinRefusal.replace(/[^ -~]/g, "?")]);
@@ -173,6 +175,8 @@ function describePeer(peer: PeerStatus): string {
     (peer.isWitness ? ",witness=yes" : "") +
     (peer.priority === 0 ? "" : `,priority=${peer.priority}`) +
     (peer.isFull ? ",full=yes" : "") +
+    (peer.dropsLargePackets ? ",large_packets=lost" : "") +
+    (peer.callingHost === "" ? "" : `,calls_from=${peer.callingHost}`) +
     (peer.mismatch === null ? "" : `,mismatch=${peer.mismatch}`)
   );
 }

@@ -267,6 +267,8 @@ export const ruleLevels = {
   reportsBusy: 19,
   /** A link that neither end uses has fewer signs of life. */
   hasIdleLinks: 19,
+  /** A node echoes a text for a gateway, which so tests whether large packets pass. */
+  echoesForGateways: 19,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -229,6 +229,11 @@ export class ClusterLinks implements ChosenLinks {
     const watch: ShardWatch = new ShardWatch(id, nodes, {
       clock,
       links: links(),
+      calls: this.requests,
+      passed: () => {
+        this.update();
+        this.#options.changed();
+      },
       silenceMs: () => silenceFactor * config.get("response-timeout"),
       added: (link) => this.#watchOfLink.set(link, watch),
     });

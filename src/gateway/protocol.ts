@@ -8,6 +8,7 @@
 //   sync                            1 once the gateway has all views, messages and changes of keys from before
 //   leads term leader-id            1 from a node that follows that leader in that term, or from that leader once a majority has confirmed it
 //   history term index crc          1 if the node has committed that entry; 0 from a confirmed leader that has not
+//   echo text                       the text; tests whether large packets pass (route-trials.ts)
 //   time                            the time by which keys expire, in milliseconds since 1970
 //   count monitored                 any number of `{ figure name sum }`, for the calls within the gateway's scripts and
 //                                   transactions. With monitored = 1, the report of each has the calls themselves
@@ -43,6 +44,7 @@ export const viewId = callIdsFrom;
 export const positionId = viewId - 1;
 
 export const leadsWord = "leads";
+export const echoWord = "echo";
 
 /** `all` on the gateway's home shard. The other shards get every PUBLISH too, so `local` leaves those out. */
 export type FollowedKinds = "all" | "local";

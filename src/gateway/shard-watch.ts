@@ -1,18 +1,17 @@
 // Finds the leader of one shard. The gateway keeps a link to every voting member, and each tells whom it takes for the leader. If the
-// members name a leader that the gateway cannot reach, they are asked to relay a link to it.
+// members name a leader that the gateway cannot reach, they are asked to relay a link to it. So they are while its direct link is on trial
+// (route-trials.ts).
 
-import type { Clock } from "../base/clock.ts";
-import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
+import { unneeded } from "../peer/remote-shard-links.ts";
 import { type NodeId, noNode, type Term } from "../raft/types.ts";
 import { addressParts, type ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import type { HistoryPosition } from "./history-gate.ts";
 import type { MemberView, ShardState } from "./protocol.ts";
 import type { Leadership, VoterLink } from "./read-confirmer.ts";
+import { RouteTrials, type RouteTrialsOptions } from "./route-trials.ts";
 
-export interface ShardWatchOptions {
-  readonly clock: Clock;
-  readonly links: RemoteShardLinks;
+export interface ShardWatchOptions extends RouteTrialsOptions {
   /** After so long without a sign of life, a link is not trusted. */
   readonly silenceMs: () => number;
   /** `link` belongs to this watch. */
@@ -55,15 +54,19 @@ export class ShardWatch {
   term: Term = 0;
   readonly #options: ShardWatchOptions;
   readonly #routes = new Map<number, Route>();
+  readonly #trials: RouteTrials;
   #witnesses: readonly ShardNode[] = [];
   #stateTerm: Term = 0;
   /** Since when the members have named a leader that no route reaches. */
   #unreachedSinceMs = Infinity;
+  /** When a route to the leader was last in use, and not silent. */
+  #reachedMs = 0;
 
   constructor(id: ShardId, nodes: readonly ShardNode[], options: ShardWatchOptions) {
     this.id = id;
     this.nodes = nodes;
     this.#options = options;
+    this.#trials = new RouteTrials(options);
   }
 
   /** The links on which a member with data has sent its view. */
@@ -166,6 +169,7 @@ export class ShardWatch {
   /** `update` is to follow. */
   linkDown(link: number): void {
     const route = this.#routes.get(link);
+    if (route !== undefined && route.servedTerm > 0) this.#trials.failed(link, route.servedTerm);
     if (route !== undefined) Object.assign(route, { view: null, servedTerm: 0, askedMs: -Infinity });
   }
 
@@ -176,10 +180,12 @@ export class ShardWatch {
     this.term = Math.max(0, ...heard.map(({ view }) => (view!.leaderId === noNode ? 0 : view!.term)));
     const current = heard.filter(({ view }) => view!.term === this.term);
     const leaderId = current.find(({ view }) => view!.leaderId !== noNode)?.view!.leaderId ?? noNode;
-    const leading = current.filter(
-      ({ nodeId, servedTerm, view }) => view!.leaderId === nodeId && servedTerm === this.term,
+    const leading = this.#withoutTrials(
+      current.filter(({ nodeId, servedTerm, view }) => view!.leaderId === nodeId && servedTerm === this.term),
+      heard.some(({ nodeId }) => nodeId !== leaderId),
     );
     const live = leading.filter(({ link }) => !this.#isSilent(link));
+    if (live.length > 0) this.#reachedMs = this.#options.clock.monotonicMs();
     // A silent leader may only be busy, so its link stays until another one works.
     const chosen =
       live.find(({ isRelayed }) => !isRelayed) ??
@@ -199,12 +205,24 @@ export class ShardWatch {
     ]);
   }
 
+  /** A route on trial is still better than none: small commands may pass. */
+  #withoutTrials(leading: readonly Route[], canRelay: boolean): readonly Route[] {
+    const { clock, silenceMs } = this.#options;
+    const trusted = leading.filter(({ link }) => this.#trials.trusts(link, this.term));
+    const hasOthers =
+      trusted.length > 0 || (canRelay && clock.monotonicMs() - this.#reachedMs < 2 * silenceMs());
+    if (!hasOthers) return leading.filter(({ link }) => this.#trials.waive(link));
+    for (const route of leading) if (!trusted.includes(route)) this.#trials.test(route.link);
+    return trusted;
+  }
+
   /** The relayed routes that are wanted now. */
   #relays(leaderId: NodeId, isReached: boolean): readonly Route[] {
     const nowMs = this.#options.clock.monotonicMs();
     const heard = this.#heard.filter(({ link }) => !this.#isSilent(link));
+    const direct = heard.find(({ isRelayed, nodeId }) => nodeId === leaderId && !isRelayed);
     const isMissing =
-      leaderId !== noNode && !heard.some(({ isRelayed, nodeId }) => nodeId === leaderId && !isRelayed);
+      leaderId !== noNode && (direct === undefined || !this.#trials.trusts(direct.link, this.term));
     this.#unreachedSinceMs = isMissing ? Math.min(this.#unreachedSinceMs, nowMs) : Infinity;
     const chosen = this.#routes.get(this.link);
     const kept = chosen === undefined ? [] : [chosen];

@@ -262,7 +262,9 @@ export class GatewayService {
   /** The fields of INFO gateways. */
   get fields(): readonly Field[] {
     const nowMs = this.#options.clock.monotonicMs();
-    const sessions = new Map(Array.from(this.#sessions, (session) => [session.from, session]));
+    // A gateway that has a relayed link only tests its direct one.
+    const ordered = [...this.#sessions].toSorted((one, other) => one.hello.from - other.hello.from);
+    const sessions = new Map(ordered.map((session) => [session.from, session]));
     const lines = Array.from(sessions.values(), (session, at): Field => {
       const { address, hello, id, openedMs, status } = session;
       const tokenId = this.#admissions.get(session)?.connection.tokenId;

@@ -34,7 +34,7 @@ import { plainAddress } from "../../server/client/admission.ts";
 import type { Server } from "../../server/server.ts";
 import { argsOfGatewayCall, refusalOfGatewayCall } from "../../shard-entries/gateway-rights.ts";
 import { isRefusedOnGateway } from "../commands.ts";
-import { encodedTexts, leadsWord, type MemberView, positionId, viewId } from "../protocol.ts";
+import { encodedTexts, echoWord, leadsWord, type MemberView, positionId, viewId } from "../protocol.ts";
 import { optionOfOneNodeIn, withoutSecrets } from "./configuration-calls.ts";
 import { GatewaySubscriptions } from "./gateway-subscriptions.ts";
 import type { GatewayUsers } from "./gateway-users.ts";
@@ -286,6 +286,8 @@ export class GatewaySession implements TargetSession {
         return this.checkTracking();
       case "sync":
         return this.#whenCurrent(request, () => yes);
+      case echoWord:
+        return answer([first]);
       case "history":
         return hasHistory(member, words)
           ? answer(yes)

@@ -1,7 +1,7 @@
 // Nodes that announce an address at which the others do not reach them, and bootstraps that do not end. The rules on members need only what
 // 0.17 reports too.
 
-import { isLoopbackHost } from "../base/ip-address.ts";
+import { isIpAddress, isLoopbackHost } from "../base/ip-address.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Finding } from "./finding.ts";
 import { uptimeSecondsMin } from "./link-rules.ts";
@@ -90,6 +90,33 @@ function uncalledNode({ address, info }: NodeAnswer): readonly Finding[] {
       command: "",
     },
   ];
+}
+
+const moveAdvice =
+  "A node moves to its new address within seconds, if it reaches a member or a name in its join. " +
+  "It cannot if addr, a cluster-announce option, bind or its certificate names the old address: correct that, and restart it. " +
+  "If all nodes have new addresses, restart them with --join and one of those.";
+
+/** Running members whose machines have other addresses than those at which they are listed. */
+export function movedMembers(answers: readonly NodeAnswer[]): readonly Finding[] {
+  const vanished = answers.flatMap(({ info }) => info.get("raft_vanished_address") || []);
+  const calling = answers
+    .flatMap(({ peers }) => peers)
+    .filter(
+      ({ address, callingHost, isNeverReached }) =>
+        !isNeverReached && isIpAddress(address.host) && !["", address.host].includes(callingHost),
+    )
+    .filter(({ address }) => !vanished.includes(formatAddress(address)));
+  const texts = [
+    ...vanished.map((address) => `A node announces ${address}, which its machine no longer has.`),
+    ...calling.map(
+      ({ address, callingHost, id }) =>
+        `Node ${id} runs, and connects from ${callingHost}, but is not reached at ${formatAddress(address)}, where it is listed.`,
+    ),
+  ];
+  // Manual: `which its machine no longer has` The machine has [a new address](membership.md#change-addresses), and the node has not moved yet.
+  // Manual: `where it is listed` The same, as another node sees it; or a firewall blocks one direction.
+  return [...new Set(texts)].map((text) => ({ severity: "risk", text, advice: moveAdvice, command: "" }));
 }
 
 /** A cluster that has too few of the nodes of `bootstrap-expect`, and nodes that its leader does not let join. */

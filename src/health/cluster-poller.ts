@@ -108,7 +108,22 @@ export class ClusterPoller {
       ...asked.map((answer) => ofMember(answer, named, first)),
       ...hidden.map(() => ofMember(first, hidden, first)),
     ];
-    return this.#compare(first.problem === null ? answers : await this.#withWitnesses(answers));
+    const all = first.problem === null ? answers : await this.#withWitnesses(answers);
+    return this.#compare(await Promise.all(all.map((answer) => this.#withPing(answer, all))));
+  }
+
+  /** Asks a node that has timed out for a small reply, unless another node has a reason for its silence. */
+  async #withPing(answer: NodeAnswer, all: readonly NodeAnswer[]): Promise<NodeAnswer> {
+    const isExplained = all.some(({ info, peers }) => {
+      const member = memberAt(peers, answer.address);
+      const isBusy = info.get("raft_leader_busy") !== "" && info.get("raft_leader_id") === String(member?.id);
+      return isBusy || member?.isLinked === false;
+    });
+    if (answer.problem !== "timed out" || isExplained) return answer;
+    if ((await this.#options.ask(answer.address, ["PING"])).kind === "unreachable") return answer;
+    // The node may have been busy until now.
+    const again = await this.#answerOf(answer.address);
+    return again.problem === "timed out" ? { ...again, answersPing: true } : again;
   }
 
   /** Adds the witnesses that these nodes list. The caller of `poll` does not know them, because CLUSTER SHARDS leaves them out. */

@@ -1,7 +1,7 @@
 // What is wrong with a cluster, or soon will be, and what to do about it. Each finding is a sentence that an operator on call can
 // understand at once. A rule examines one moment, and relies on what the nodes report about themselves.
 
-import { missingNodes, unreachedMembers } from "./address-rules.ts";
+import { missingNodes, movedMembers, unreachedMembers } from "./address-rules.ts";
 import { shellWord } from "../base/quoting.ts";
 import { parseAddress } from "../config/parse-value.ts";
 import { archiveProblems } from "./archive-rules.ts";
@@ -17,7 +17,7 @@ import {
 } from "./empty-nodes.ts";
 import { type Finding, worstFirst } from "./finding.ts";
 import { keptFolders } from "./kept-rules.ts";
-import { cutLinks, unreachedFromHere } from "./link-rules.ts";
+import { cutLinks, isHeardByOthers, unreachedFromHere } from "./link-rules.ts";
 import {
   evenVoters,
   leaderNotPreferred,
@@ -35,6 +35,7 @@ import {
   differentClusterPasswords,
   differentOptions,
 } from "./option-rules.ts";
+import { droppedPackets } from "./packet-rules.ts";
 import { addressesOf, cliFor, durationText } from "./phrases.ts";
 import { unusedPolicy } from "./policy-rules.ts";
 import { spareProblems } from "./spare-rules.ts";
@@ -43,14 +44,17 @@ import { agreementFindings } from "./agreement-rules.ts";
 /** The worst first. `answers` are those from which `nodes` were made. */
 export function findingsIn(nodes: readonly NodeView[], answers: readonly NodeAnswer[]): readonly Finding[] {
   const access = accessProblem(nodes);
-  if (access !== null) return [access];
+  const dropped = droppedPackets(answers);
+  if (access !== null) return dropped.length > 0 ? dropped : [access];
   const unreached = unreachedMembers(answers);
   // These rules would show the same fault without its cause.
   const explained: readonly ClusterRule[] = unreached.some(({ severity }) => severity === "down")
     ? [leaderMissing, cutLinks]
     : [];
   return worstFirst([
+    ...dropped,
     ...unreached,
+    ...movedMembers(answers),
     ...missingNodes(answers),
     ...agreementFindings(nodes, answers),
     ...clusterRules.flatMap((rule) => (explained.includes(rule) ? [] : rule(nodes))),
@@ -108,14 +112,20 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   const counted = nodes.some(({ isNonVoting }) => isNonVoting) ? "voters" : "nodes";
   const text = `There is no majority: ${members.length - away.length} of ${members.length} ${counted} answer, and ${majority} are needed. Reads and writes fail.`;
   if (away.some(isEmptyNode)) return [majorityEmptied(text, away, nodes)];
+  const heard = away.filter((node) => isHeardByOthers(node, nodes));
+  const stopped = away.filter((node) => !heard.includes(node));
+  if (members.length - stopped.length >= majority) {
+    const advice = `Other members hear ${addressesOf(heard)}, so enough nodes run. Check the network, and the addresses that the nodes announce. No data is lost.${busyHint(heard)}`;
+    // Manual: `There is no majority` Start the missing nodes, or check the network if they run. If they are lost for good, see [recovery](repair.md#lose-a-majority-for-good).
+    return [{ severity: "down", text, advice, command: "" }];
+  }
   const isWitnessLeft =
     nodes.some(({ isWitness }) => isWitness) && nodes.every(({ isAway, isWitness }) => isAway || isWitness);
   return [
     {
-      // Manual: `There is no majority` Start the missing nodes. If they are lost for good, see [recovery](repair.md#lose-a-majority-for-good).
       severity: "down",
       text,
-      advice: `Start ${addressesOf(away)}, or restore network connectivity. No data is lost. ${isWitnessLeft ? restoreAdvice : recoverAdvice}${busyHint(away)}`,
+      advice: `Start ${addressesOf(stopped)}, or restore network connectivity. No data is lost. ${isWitnessLeft ? restoreAdvice : recoverAdvice}${busyHint(away)}`,
       command: "systemctl start vlot",
     },
   ];
@@ -150,7 +160,7 @@ function majorityEmptied(text: string, away: readonly NodeView[], nodes: readonl
 
 /** A node that applies a long command accepts connections and answers nothing. */
 function busyHint(away: readonly NodeView[]): string {
-  return away.some(({ problem }) => problem === "timed out")
+  return away.some(({ problem }) => /^timed out$|timed out in the TLS handshake/.test(problem ?? ""))
     ? " A node that runs and times out may be busy with a long script: if it uses a whole core, wait until the script is stopped at script-max-steps."
     : "";
 }

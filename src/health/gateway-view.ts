@@ -137,7 +137,7 @@ export function gatewayFindings(
           // Manual: `no direct link to the leader` A follower relays a gateway's commands.
           severity: "risk",
           text: `${subject} ${what}`,
-          advice: `Read the gateway's log, and check from its machine that the network and the firewall let it connect to ${address}.`,
+          advice: `Read the gateway's log, and check from its machine that the network and the firewall let it connect to ${address}, and that large packets pass (the MTU).`,
           command: `${cliFor(node)} PING`,
         },
       ];

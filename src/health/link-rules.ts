@@ -11,6 +11,19 @@ export function isReachedByOthers({ id, isAway }: NodeView, nodes: readonly Node
   return isAway && id !== null && nodes.some(({ linkedIds }) => linkedIds.includes(id));
 }
 
+/** As `isReachedByOthers`, but a link that the node has opened counts too. */
+export function isHeardByOthers(node: NodeView, nodes: readonly NodeView[]): boolean {
+  const { id, isAway } = node;
+  return (
+    isReachedByOthers(node, nodes) ||
+    (isAway && id !== null && nodes.some(({ callingIds }) => callingIds.includes(id)))
+  );
+}
+
+/** The advice for such a node. */
+export const heardAdvice =
+  "It runs, because other members have links with it, so do not replace it. Check the network between this machine and that node, or run vlot doctor on another machine.";
+
 /** One finding for each pair of running members without a link. */
 export function cutLinks(nodes: readonly NodeView[]): readonly Finding[] {
   const running = nodes.filter((node) =>

@@ -24,6 +24,10 @@ export interface NamedMember {
   readonly isLinked: boolean;
   /** That node has tried since its start, and has never had one. */
   readonly isNeverReached: boolean;
+  /** Small packets pass between the two, and large ones do not. */
+  readonly dropsLargePackets: boolean;
+  /** The host from which it has a link to that node, while that has none to it; otherwise "". */
+  readonly callingHost: string;
 }
 
 /** Returns "" for a missing field of INFO. */
@@ -91,6 +95,8 @@ export function membersIn(fields: InfoFields, isEncrypted: boolean): readonly Na
         kind,
         isLinked: parts.get("state") === "connected",
         isNeverReached: parts.get("conn_oks") === "0" && Number(parts.get("conn_errors")) > 0,
+        dropsLargePackets: parts.get("large_packets") === "lost",
+        callingHost: parts.get("calls_from") ?? "",
       },
     ];
   });

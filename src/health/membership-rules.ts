@@ -4,6 +4,7 @@ import { shellWord } from "../base/quoting.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { isEmptyNode, oldDirectoryAdvice } from "./empty-nodes.ts";
 import type { Finding } from "./finding.ts";
+import { heardAdvice, isHeardByOthers } from "./link-rules.ts";
 import type { NodeAnswer, NodeView } from "./node-view.ts";
 import { addressesOf, cliFor } from "./phrases.ts";
 import { sharedNumber } from "./spare-rules.ts";
@@ -19,9 +20,11 @@ export function nodesAway(
   const running = voters.filter(({ isAway }) => !isAway);
   const margin = running.length - (Math.floor(voters.length / 2) + 1);
   const outlook = outlookOf(margin, running.filter(({ isWitness }) => !isWitness).length);
-  return nodes
-    .filter(({ isAway, isNonVoting }) => isAway && !isNonVoting)
-    .map((node) => ({
+  const away = nodes.filter(({ isAway, isNonVoting }) => isAway && !isNonVoting);
+  const isHeard = (node: NodeView): boolean => isHeardByOthers(node, nodes);
+  const silent = away
+    .filter((node) => !isHeard(node))
+    .map((node): Finding => ({
       // Manual: `does not answer (` A voter is down. Start it, or [replace it](membership.md#add-or-replace-a-node).
       severity: "risk",
       text: `${node.isWitness ? "The witness " : ""}${node.address} does not answer (${node.problem}). ${outlook}`,
@@ -37,6 +40,17 @@ export function nodesAway(
           : " If the node is permanently gone, remove it, because it still counts as a member:"),
       command: node.id === null ? "" : `vlot remove ${node.id} --node ${shellWord(leader.address)}`,
     }));
+  return [...silent, ...away.filter(isHeard).map((node) => heardByOthers(node, busyHint(node)))];
+}
+
+function heardByOthers({ address, isWitness, problem }: NodeView, hint: string): Finding {
+  return {
+    // Manual: `but other members hear it` The voter runs. The network between this machine and it fails, or it is busy.
+    severity: "risk",
+    text: `${isWitness ? "The witness " : ""}${address} does not answer (${problem}), but other members hear it.`,
+    advice: heardAdvice + hint,
+    command: "",
+  };
 }
 
 /** `margin` is the number of running voters beyond a majority. */

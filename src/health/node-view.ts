@@ -21,6 +21,8 @@ export interface NodeAnswer {
   readonly problem: string | null;
   /** The node runs, but has answered with an error. */
   readonly isRefusal: boolean;
+  /** Its state has not arrived, but the reply to a PING has. */
+  readonly answersPing?: boolean;
   readonly info: InfoSections;
   /** The other members that it lists. */
   readonly peers: readonly NamedMember[];
@@ -128,6 +130,8 @@ export interface NodeView extends MemberKind, CopiesView {
   /** The other members to which it has a link, and those to which it has none. */
   readonly linkedIds: readonly number[];
   readonly unlinkedIds: readonly number[];
+  /** Those of the latter that have a link to it. */
+  readonly callingIds: readonly number[];
 }
 
 /** `before` is the last answer of the same node, if there is one; `leaderIndex` the leader's last entry. */
@@ -153,6 +157,7 @@ export function nodeView(
     busyLeader: busyLeaderIn(info.get("raft_leader_busy"), answer.askedWallMs),
     linkedIds: answer.peers.flatMap(({ id, isLinked }) => (isLinked ? id : [])),
     unlinkedIds: answer.peers.flatMap(({ id, isLinked }) => (isLinked ? [] : id)),
+    callingIds: answer.peers.flatMap(({ callingHost, id }) => (callingHost === "" ? [] : id)),
     joinStatus: info.get("raft_join_status"),
     formerPeers:
       info.get("raft_former_node_id") === ""

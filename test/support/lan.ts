@@ -76,6 +76,39 @@ export class Lan {
     };
   }
 
+  /** Packets above 1,400 bytes between the two are lost without a word, as in a tunnel whose MTU is too small. Returns what repairs that. */
+  dropLargePackets(one, other, { isOneWay = false } = {}) {
+    const cards = [one, other].map(({ name }) => `${name}to${(name === one.name ? other : one).name}`);
+    const [first, second] = cards;
+    // A tunnel is a pair of cards of its own. It drops what is above the MTU of its far end.
+    this.switchboard.run(`ip link add ${first}-br type bridge`);
+    for (const [machine, peer, card] of [
+      [one, other, first],
+      [other, one, second],
+    ]) {
+      this.switchboard.run(
+        `ip link add ${card} mtu 1400 type veth peer name ${card} mtu 1500 netns ${machine.net.pid}`,
+      );
+      this.switchboard.run(`ip link set ${card} master ${first}-br up`);
+      // Segments that the card is left to cut would pass whole.
+      machine.net.run(`ip link set ${card} gso_max_segs 1 up`);
+      if (machine === one || !isOneWay)
+        machine.net.run(`ip route add ${peer.host} dev ${card} src ${machine.host}`);
+    }
+    this.switchboard.run(`ip link set ${first}-br up`);
+    return () => {
+      for (const card of cards) this.switchboard.run(`ip link delete ${card}`);
+      this.switchboard.run(`ip link delete ${first}-br`);
+    };
+  }
+
+  /** Gives the card `eth0` another address, as DHCP may. */
+  renumber(machine, host) {
+    machine.net.run(`ip address delete ${machine.host}/24 dev eth0`);
+    machine.net.run(`ip address add ${host}/24 dev eth0`);
+    Object.assign(machine, { host, address: `${host}:6379` });
+  }
+
   /** Limits the machine's line in both directions. */
   throttle({ name, net }, megabits) {
     const rule = `root tbf rate ${megabits}mbit burst 16kb latency 200ms`;

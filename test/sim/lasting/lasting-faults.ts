@@ -4,6 +4,7 @@
 import type { Random } from "../../../src/base/random.ts";
 import type { GatewayWorld } from "../gateways/gateway-world.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
+import { drawPathFaults, type PathFault } from "./path-faults.ts";
 
 /** The range of the rates of slow links. */
 export const megabits = { min: 3, max: 8 } as const;
@@ -16,6 +17,8 @@ export interface LastingFaultsOptions {
   readonly counts: Record<string, number>;
   /** The core has no witness. */
   readonly hasDataCore?: boolean;
+  /** It takes the place of the other faults, except for stalled connections, which come on top. `tag` is a hash tag on the shard. */
+  readonly path?: { readonly kind: PathFault; readonly tag: string } | undefined;
 }
 
 export class LastingFaults {
@@ -26,19 +29,21 @@ export class LastingFaults {
   readonly #voters: readonly VirtualMachine[];
   readonly #random: Random;
   readonly #counts: Record<string, number>;
+  readonly #path: LastingFaultsOptions["path"];
 
   constructor(
     world: GatewayWorld,
     voters: readonly VirtualMachine[],
-    { counts, hasDataCore, random }: LastingFaultsOptions,
+    { counts, hasDataCore, path, random }: LastingFaultsOptions,
   ) {
     this.#world = world;
     this.#voters = voters;
     this.#random = random;
     this.#counts = counts;
+    this.#path = path;
     const size = (voters.length >> 1) + 1;
     const core = voters.filter(({ isWitness }) => !isWitness || hasDataCore !== true);
-    if (core.length > size && random.below(3) > 0)
+    if (core.length > size && (random.below(3) > 0 || path !== undefined))
       core.splice(
         core.findIndex(({ process }) => process!.node.leading),
         1,
@@ -49,6 +54,24 @@ export class LastingFaults {
 
   /** The faults to strike, one after the other. */
   draw(): (() => void)[] {
+    if (this.#path === undefined) return this.#drawCutsAndStops();
+    const { kind, tag } = this.#path;
+    const record = (name: string, detail?: string): void => this.#record(name, kind, detail);
+    const scene = {
+      world: this.#world,
+      random: this.#random,
+      voters: this.#voters,
+      core: this.core,
+      tag,
+      record,
+    };
+    return [
+      ...drawPathFaults(kind, scene),
+      ...(kind === "stalled-connection" ? this.#drawCutsAndStops() : []),
+    ];
+  }
+
+  #drawCutsAndStops(): (() => void)[] {
     const outside = this.#voters.filter((machine) => !this.core.includes(machine));
     const faults = outside.flatMap((machine) => (this.#random.below(6) === 0 ? [] : this.#faultOf(machine)));
     for (const gateway of this.#world.gateways) {

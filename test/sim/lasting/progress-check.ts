@@ -3,7 +3,8 @@
 //   · The clients of a gateway get every reply within a time limit, and no error. That includes commands from before the faults.
 //   · So do the clients of a node that is linked to the leaders, except for errors during the elections.
 //   · Once the elections are over, a small command does not wait for another client's large reply.
-//   · `vlot doctor` names each node that is stopped, and each pair of nodes without a link.
+//   · `vlot doctor` names each node that is stopped, and each pair of nodes without a link. It tells of dropped packets, and removes no
+//     node for them.
 
 import { messageOf } from "../../../src/base/message-of.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
@@ -158,8 +159,16 @@ export class ProgressCheck {
       (machine) => !faults.stopped.has(machine) && machine.process?.node.disposition === "serve",
     )!;
     const hosts = leader.process!.node.member!.members.map(({ host }) => host);
-    const machines = all.filter(({ name }) => hosts.includes(name));
-    const texts = (await doctor(whole, leader)).map(({ text }) => text);
+    const machines = all.filter(({ name }) => hosts.includes(whole.network.addressOf(name)));
+    if ("new-addresses" in this.counts && machines.length < all.length)
+      throw new Error(`the members are still listed at ${hosts.join(", ")}`);
+    const findings = await doctor(whole, leader);
+    const texts = findings.map(({ text }) => text);
+    if ("small-packets" in this.counts) {
+      const isRight = texts.some((text) => text.includes("large ones do not"));
+      if (isRight && !findings.some(({ command }) => command.includes("remove"))) return;
+      throw new Error(`vlot doctor does not explain the dropped packets: ${JSON.stringify(findings)}`);
+    }
     const names = (...nodes: readonly VirtualMachine[]): boolean =>
       texts.some((text) => nodes.every(({ name }) => text.includes(`${name}:`)));
     const running = machines.filter((machine) => !faults.stopped.has(machine));

@@ -20,6 +20,8 @@ const timeoutMs = 2000;
 function ask(world, machine, { host }, args) {
   const name = world.network.reachedFrom(machine.name, host);
   const stillForMs = world.machines.find((each) => each.name === name)?.process?.stillForMs ?? 0;
+  const isLimited = world.network.packetBytesMax(name, machine.name) < Infinity;
+  if (isLimited && args[0] === "INFO") return { kind: "unreachable", reason: "timed out" };
   return (
     (name === "" || stillForMs > timeoutMs ? null : world.tryCall(name, args)) ?? {
       kind: "unreachable",

@@ -1,4 +1,4 @@
-// Planted bugs of gateways.
+// Planted bugs of gateways, and the others that lasting faults show.
 
 import type { Edit, Mutant } from "./mutant.ts";
 
@@ -79,6 +79,29 @@ export const gateways: readonly Mutant[] = [
       replace: "const isDeposed = route.servedTerm < 0",
     },
   ),
+  lasting(
+    "gateway-keeps-small-packet-link",
+    "a gateway uses a link again that has failed at a large message",
+    {
+      file: "gateway/shard-watch.ts",
+      find: "route.servedTerm > 0) this.#trials.failed",
+      replace: "route.servedTerm < 0) this.#trials.failed",
+    },
+  ),
+  lasting(
+    "leader-stays-without-progress",
+    "a leader stays although only its heartbeats reach the followers",
+    {
+      file: "raft/transfer.ts",
+      find: "!stalledIds.includes(id)",
+      replace: "id > 0",
+    },
+  ),
+  lasting("vanished-address-kept", "a running node announces an address that its machine has lost", {
+    file: "node/membership/reachability.ts",
+    find: "    this.#pollOwnAddress();\n",
+    replace: "",
+  }),
   lasting("witness-does-not-relay", "gateways are not told of witnesses", {
     file: "gateway/service/member-view.ts",
     find: "members.filter(({ isWitness }) => isWitness).map(shardNodeOf)",

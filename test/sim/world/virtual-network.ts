@@ -133,6 +133,10 @@ export class VirtualNetwork {
   readonly #cuts = new Map<string, number>();
   /** Directions with a limited rate, which all connections share, as `from>to`. */
   readonly #lines = new Map<string, { readonly bytesPerMs: number; freeAtMs: number }>();
+  /** Directions that drop large packets, as `from>to`, and the largest that passes. */
+  readonly #packetLimits = new Map<string, number>();
+  /** Machines that have an IP address, to which their names lead. */
+  readonly #numbered = new Set<string>();
   readonly #ends = new Set<VirtualEnd>();
   #parked: VirtualEnd[] = [];
 
@@ -164,8 +168,14 @@ export class VirtualNetwork {
     this.#lines.set(`${from}>${to}`, { bytesPerMs: 125 * megabitsPerSecond, freeAtMs: 0 });
   }
 
+  /** A write of more than `bytes` from `from` to `to` never arrives, and neither does what follows it on its connection. */
+  limitPackets(from: string, to: string, bytes: number): void {
+    this.#packetLimits.set(`${from}>${to}`, bytes);
+  }
+
   /** Every direction is open again, at full speed. */
   heal(): void {
+    this.#packetLimits.clear();
     this.#lines.clear();
     this.#cuts.clear();
     this.#resume();
@@ -201,6 +211,13 @@ export class VirtualNetwork {
     return true;
   }
 
+  /** Nothing gets through one connection between the two any more, in one direction; false when there is none. */
+  stallOne(one: string, other: string): boolean {
+    const end = this.#pick(new Set([one, other]), (each) => each.host !== each.other.host);
+    end?.fallSilent();
+    return end !== undefined;
+  }
+
   /** Whether somebody on one of `hosts` has yet to notice that a connection to another of them is dead. */
   hasDeadUnnoticed(hosts: ReadonlySet<string>): boolean {
     for (const end of this.#ends) {
@@ -226,6 +243,22 @@ export class VirtualNetwork {
     this.#deserted.add(this.addressOf(name));
     this.#addresses.set(name, address);
     for (const taken of this.#addresses.values()) this.#deserted.delete(taken);
+  }
+
+  /** As `move`, to an IP address to which the name leads too. The machine's connections to other machines fall silent. */
+  renumber(name: string, address: string): void {
+    this.move(name, address);
+    this.#deserted.delete(name);
+    this.#numbered.add(name);
+    for (const end of this.#ends) {
+      const hosts = [end.host, end.other.host];
+      if (hosts.includes(name) && hosts.every((host) => this.#listening.has(host))) end.fallSilent();
+    }
+  }
+
+  /** The machine's address, if it has one from `renumber`. */
+  ipAddressOf(name: string): string | undefined {
+    return this.#numbered.has(name) ? this.addressOf(name) : undefined;
   }
 
   /** Where the machine called `name` is reached. */
@@ -270,7 +303,7 @@ export class VirtualNetwork {
         const target = station.isClient
           ? address
           : this.reachedFrom(station.name, this.#behind(address, station));
-        const localAddress = this.cards.sourceFor(address, station.name);
+        const localAddress = this.cards.sourceFor(address, station.name) ?? this.ipAddressOf(station.name);
         if (localAddress === undefined) return this.#dial(station, target, timeoutMs, handlers);
         return this.#dial(station, target, timeoutMs, {
           ...{ resolved: () => handlers.resolved(), failed: (reason) => handlers.failed(reason) },
@@ -327,6 +360,10 @@ export class VirtualNetwork {
 
   isCut(from: string, to: string): boolean {
     return this.#cuts.size > 0 && this.#cuts.has(`${from}>${to}`);
+  }
+
+  packetBytesMax(from: string, to: string): number {
+    return this.#packetLimits.size === 0 ? Infinity : (this.#packetLimits.get(`${from}>${to}`) ?? Infinity);
   }
 
   /** Reserves the line for a segment, and returns the time until it has passed; 0 unless the direction is throttled. */

@@ -330,7 +330,7 @@ export class VirtualProcess implements Station {
 /** Makes a new connection a client of `server`. */
 export function adopt(server: Server, end: VirtualEnd): EndHandlers {
   const client = server.adopt({
-    remoteAddress: end.other.host,
+    remoteAddress: end.other.ipAddress ?? end.other.host,
     remotePort: 1,
     localAddress: end.host,
     localPort: virtualPort,
@@ -353,9 +353,11 @@ function addressesOf(
   { name, network }: ProcessOptions,
 ): Pick<ServingNodeOptions, "advertised" | "announceableHosts"> {
   const cards = network.cards.addresses.get(name);
-  if (cards === undefined)
+  if (cards === undefined && network.ipAddressOf(name) === undefined)
     return { advertised: () => config.get("addr") ?? { host: network.addressOf(name), port: virtualPort } };
-  const machine = { own: () => cards.map((address) => ({ address, isInternal: false })) };
+  const machine = {
+    own: () => (cards ?? [network.addressOf(name)]).map((address) => ({ address, isInternal: false })),
+  };
   return {
     advertised: (before) => advertisedAddress(config, virtualPort, before, machine),
     announceableHosts: () => announceableHosts(config, machine),

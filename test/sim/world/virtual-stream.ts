@@ -44,6 +44,8 @@ export class VirtualEnd {
   #over = false;
   /** Nothing comes through any more, without a word. */
   #isSilent = false;
+  /** A segment on its way to this end has been dropped for its size, and so is each copy of it. All behind it waits. */
+  #isBlocked = false;
   /** What is on its way to this end. */
   #inbox: Parcel[] = [];
   inboxBytes = 0;
@@ -74,6 +76,11 @@ export class VirtualEnd {
   /** Name of the machine that this end is on. */
   get host(): string {
     return this.#station.name;
+  }
+
+  /** As `VirtualNetwork.ipAddressOf`. */
+  get ipAddress(): string | undefined {
+    return this.#network.ipAddressOf(this.host);
   }
 
   get other(): VirtualEnd {
@@ -127,7 +134,7 @@ export class VirtualEnd {
   end(): void {
     if (this.#over || this.#endSent) return;
     this.#endSent = true;
-    this.other.#endInInbox = true;
+    this.other.#endInInbox = !this.other.#isBlocked;
     this.other.scheduleDelivery();
     this.#finishIfOver();
   }
@@ -195,6 +202,8 @@ export class VirtualEnd {
     const { other } = this;
     const laterMs = this.#station.busyMs + this.#network.latencyMsBetween(this.host, other.host);
     const sentMs = this.#network.time.nowMs;
+    other.#isBlocked ||= bytes.length > this.#network.packetBytesMax(this.host, other.host);
+    if (other.#isBlocked) return;
     other.#inbox.push({ bytes, sentMs, readyMs: sentMs + laterMs });
     other.inboxBytes += bytes.length;
     other.scheduleDelivery(laterMs);

@@ -118,6 +118,9 @@ export const restartLevel = 18;
 /** The first level with RAFT.OPTIONS, which also runs at any level. */
 export const copiedOptionsLevel = 19;
 
+/** The first level with HOTKEYS and RAFT.ACTIVITY, which also run at any level. */
+export const activityLevel = 19;
+
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;
 

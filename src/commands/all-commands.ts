@@ -26,6 +26,7 @@ import { clusterCommands } from "./cluster/container.ts";
 import { clusterScanCommands } from "./cluster/scan.ts";
 import { debugCommands } from "./debug/debug.ts";
 import { commandLogCommands } from "./diagnosis/commandlog.ts";
+import { hotKeysCommands } from "./diagnosis/hotkeys.ts";
 import { latencyCommands } from "./diagnosis/latency.ts";
 import { slowLogCommands } from "./diagnosis/slowlog.ts";
 import { geoMemberCommands } from "./geo/members.ts";
@@ -297,6 +298,7 @@ export const allCommands: readonly Command[] = [
   ...debugCommands,
   ...slowLogCommands,
   ...commandLogCommands,
+  ...hotKeysCommands,
   ...latencyCommands,
   ...serverAdminCommands,
   ...migrationCommands,

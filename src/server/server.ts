@@ -26,6 +26,7 @@ import { usedMemory } from "../keyspace/memory-limit.ts";
 import type { Request } from "../engine/requests/request.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
 import type { ClientLink } from "../shard-state/client-address.ts";
+import { noPins } from "../shard-state/pins.ts";
 import type { RequestLimits } from "../resp/request-parser.ts";
 import { Acceptor } from "./acceptor.ts";
 import { Housekeeping } from "./housekeeping.ts";
@@ -111,14 +112,9 @@ export class Server implements ServerPort, ClientHost {
     this.dispatcher = options.dispatcher;
     const wallMs = (): number => options.clock.wallMs();
     const slowCommands = new SlowCommands(config, wallMs, (node) => this.#addressOf(node));
-    this.traffic = new Traffic(
-      config,
-      options.commands,
-      () => options.clock.wallMs(),
-      () => {
-        for (const { account } of this.clients) account.skipEarlierReplies();
-      },
-    );
+    this.traffic = new Traffic(config, options.commands, options.clock, () => {
+      for (const { account } of this.clients) account.skipEarlierReplies();
+    });
     this.statistics = new Statistics(options.commands, slowCommands, this.traffic);
     this.#history = new WorkloadHistory(this.statistics.commands, options.status);
     this.plainRedirects = new PlainRedirects(options.clock, options.logger);
@@ -199,6 +195,7 @@ export class Server implements ServerPort, ClientHost {
     this.#housekeeping.stop();
     this.#acceptor.listeners?.stop();
     this.messaging.source.stop();
+    this.traffic.hotKeys.stop();
     this.#turn.flush(Infinity);
     for (const client of [...this.#clients.values()]) client.connection.close();
   }
@@ -452,6 +449,7 @@ export class Server implements ServerPort, ClientHost {
   /** `request` came from a client of another node: if it was slow, that node stands for the client. */
   executedFor(nodeId: number, request: Request): void {
     this.#housekeeping.wake();
+    if (this.traffic.countsKeys) this.#countKeysFor(nodeId, request);
     const { command, tookMs, longWait } = request;
     const { slowCommands } = this.statistics;
     const isSlow = tookMs >= slowCommands.thresholdMs;
@@ -463,6 +461,12 @@ export class Server implements ServerPort, ClientHost {
     }
     if (longWait !== null) slowCommands.recordWait(sender, request, longWait);
     if (isSlow) this.statistics.noteSlow(sender, request);
+  }
+
+  /** The steps of this node's own cross-shard commands count with their client. */
+  #countKeysFor(nodeId: number, request: Request): void {
+    const { keyspace, nodeId: ownId } = this.#node.cluster;
+    if (nodeId !== ownId) this.traffic.recordForwarded(request, keyspace?.pins ?? noPins);
   }
 
   /** `host:port` of a node of the cluster or of a gateway; "" for any other id. */

@@ -34,7 +34,7 @@ test("every difference from Redis names commands that exist", () => {
 });
 
 test("the commands that are listed as missing do not exist", () => {
-  expect(missing).toContain("HOTKEYS");
+  expect(missing).toContain("TRIMSLOTS");
   expect([...byTitle.keys()].filter(isListedAsMissing)).toEqual([]);
 });
 

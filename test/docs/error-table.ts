@@ -49,7 +49,7 @@ const redisSections: readonly string[] = [
   ...["connections and permissions", "clients that cache", "transactions and waiting", "replication"],
   ...["scripts and functions", "keys for other servers", "calls of Redis commands"],
   ...["the cluster, as clients of Redis Cluster know it", "the cluster, as clients of Sentinel know it"],
-  ...["json-errors", "stream-errors", "valkey-errors", "value-errors"],
+  ...["hot-keys-errors", "json-errors", "stream-errors", "valkey-errors", "value-errors"],
 ];
 
 /** An argument that prints as an ellipsis, whatever a text takes from it. */

@@ -108,7 +108,7 @@ const foreignNames: readonly string[] = [
   // Redis 6.2 and KeyDB.
   "expdel expiremember expirememberat host: lfence pexpirememberat post rreplay stralgo",
   // Redis 8.
-  "ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset arcount hotkeys trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim cluster|syncslots",
+  "ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset arcount trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim cluster|syncslots",
   // Valkey.
   "client|import-source cluster|flushslot",
   // Categories.

@@ -39,6 +39,57 @@ export interface TrafficPort {
   readonly largeReplies: SlowLogPort;
   /** Null until cluster-slot-stats-enabled has been on. */
   readonly bySlot: SlotTraffic | null;
+  readonly hotKeys: HotKeysPort;
+}
+
+/** The arguments of HOTKEYS START. */
+export interface HotKeysRequest {
+  readonly tracksCpu: boolean;
+  readonly tracksNet: boolean;
+  /** Of the keys that are reported for each metric. */
+  readonly count: number;
+  /** 0 for no limit. */
+  readonly durationMs: number;
+  /** One in so many commands counts for its keys. */
+  readonly sampleRatio: number;
+  /** Null for all. */
+  readonly slots: ReadonlySet<number> | null;
+}
+
+/** The execution time of some commands with keys, and the size of their requests and replies. */
+export interface KeyCosts {
+  micros: number;
+  bytes: number;
+}
+
+export type HotKey = readonly [key: string, amount: number];
+
+/** What has been tracked since HOTKEYS START. */
+export interface HotKeysReport {
+  readonly request: HotKeysRequest;
+  /** Of all commands, of those in the selected slots, and of the sampled ones among these. */
+  readonly all: KeyCosts;
+  readonly selected: KeyCosts;
+  readonly sampled: KeyCosts;
+  readonly startWallMs: number;
+  readonly durationMs: number;
+  /** The CPU time of the process. */
+  readonly userMs: number;
+  readonly systemMs: number;
+  /** The highest first. */
+  readonly byMicros: readonly HotKey[];
+  readonly byBytes: readonly HotKey[];
+}
+
+export interface HotKeysPort {
+  readonly isActive: boolean;
+  /** Must not be called while it is active. */
+  start(request: HotKeysRequest): void;
+  /** False if it was not active. */
+  stop(): boolean;
+  reset(): void;
+  /** Null before the first start, and after a reset. */
+  report(): HotKeysReport | null;
 }
 
 /** The worst that an event has cost within one second. */

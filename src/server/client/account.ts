@@ -153,11 +153,18 @@ export class Account implements MonitoredClient {
     const requestBytes = requestBytesOf(call.views?.all ?? call.args);
     const replyBytes = this.#out.takeReplyBytes();
     traffic.record(this.#client, shown, requestBytes, replyBytes);
+    if (!traffic.countsSlots && !traffic.countsKeys) return;
     const { command } = call;
-    if (!traffic.countsSlots || command.scope !== "data") return;
     const { dbIndex } = this;
     const pins = this.#client.context.cluster.keyspace?.pins ?? noPins;
-    traffic.recordSlot({ command, args: call.args, dbIndex, tookMs }, pins, requestBytes, replyBytes);
+    if (traffic.countsKeys) {
+      // The keys of EXEC are in the transaction that ran for it.
+      const keyed = shown.command === exec ? call : shown;
+      const bytes = (keyed === call ? requestBytes : requestBytesOf(keyed.args)) + replyBytes;
+      traffic.recordKeys({ call: keyed, dbIndex, micros: tookMs * 1000, bytes }, pins);
+    }
+    if (traffic.countsSlots && command.scope === "data")
+      traffic.recordSlot({ command, args: call.args, dbIndex, tookMs }, pins, requestBytes, replyBytes);
   }
 
   #ended(call: CountedCall, failed: boolean): void {

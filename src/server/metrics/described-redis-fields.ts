@@ -212,6 +212,11 @@ export const redisSections = [
     ],
   },
   {
+    name: "hotkeys",
+    about: "The section exists from `HOTKEYS START` until `HOTKEYS RESET`.",
+    fields: [["1 while `HOTKEYS` is tracking.", "hotkeys-tracking-active"]],
+  },
+  {
     name: "keyspace",
     fields: [
       [

@@ -127,6 +127,10 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
       ),
     ),
     section("CPU", "default", cpu),
+    section("Hotkeys", "default", () => {
+      const { hasTracked, isActive } = statistics.traffic.hotKeys;
+      return hasTracked ? [["hotkeys-tracking-active", Number(isActive)]] : null;
+    }),
     ...moduleSections(() => keys().search),
     section("Commandstats", "all", () => commandStats(statistics)),
     section("Errorstats", "default", () => errorStats(statistics)),

@@ -1,15 +1,19 @@
-// The sizes of requests and replies: the logs of large ones for COMMANDLOG, and the sums by slot for CLUSTER SLOT-STATS. While all three
-// are switched off, a command costs one test of `isOn`.
+// The sizes of requests and replies: the logs of large ones for COMMANDLOG, the sums by slot for CLUSTER SLOT-STATS, and those by key and
+// client for HOTKEYS and RAFT.ACTIVITY. While all of these are switched off, a command costs one test of `isOn`.
 
 import type { Arguments } from "../../base/argument-views.ts";
+import type { Clock } from "../../base/clock.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { SlotTraffic, TrafficPort } from "../../engine/ports/diagnosis-ports.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import { slotOfCall } from "../../engine/slots/ownership.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
 import type { Pins } from "../../shard-state/pins.ts";
+import { HotKeys } from "./hot-keys.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";
 import { slotCount } from "../../shard-state/slots.ts";
+import { type MeasuredCall, usedKeysOf } from "./used-keys.ts";
 
 const optionNames = [
   "commandlog-request-larger-than",
@@ -33,25 +37,25 @@ export class Traffic implements TrafficPort {
   isOn = false;
   /** Whether data commands must also be passed to `recordSlot`. */
   countsSlots = false;
+  /** Whether commands must also be passed to `recordKeys`. */
+  countsKeys = false;
+  readonly hotKeys: HotKeys;
   readonly largeRequests = new SlowLog(0);
   readonly largeReplies = new SlowLog(0);
   bySlot: SlotTraffic | null = null;
   readonly #commands: CommandTable;
   readonly #wallMs: () => number;
+  readonly #switchedOn: () => void;
   #requestBytesMin = Infinity;
   #replyBytesMin = Infinity;
 
   /** `switchedOn` is called when recording resumes: the replies written until then belong to no recorded command. */
-  constructor(config: Config, commands: CommandTable, wallMs: () => number, switchedOn: () => void) {
+  constructor(config: Config, commands: CommandTable, clock: Clock, switchedOn: () => void) {
     this.#commands = commands;
-    this.#wallMs = wallMs;
-    for (const name of optionNames) {
-      config.onChange(name, () => {
-        const wasOn = this.isOn;
-        this.#adopt(config);
-        if (this.isOn && !wasOn) switchedOn();
-      });
-    }
+    this.#wallMs = () => clock.wallMs();
+    this.#switchedOn = switchedOn;
+    this.hotKeys = new HotKeys(clock, () => this.#switch());
+    for (const name of optionNames) config.onChange(name, () => this.#adopt(config));
     this.#adopt(config);
   }
 
@@ -72,6 +76,22 @@ export class Traffic implements TrafficPort {
     this.bySlot.bytesOut[slot]! += replyBytes;
   }
 
+  /** Counts a call for its keys. */
+  recordKeys(measured: MeasuredCall, pins: Pins): void {
+    const keys = usedKeysOf(this.#commands, measured);
+    if (keys.length > 0 && this.hotKeys.isActive) this.hotKeys.record(measured, keys, pins);
+  }
+
+  /** This node has executed a request for another process, and the reply is still in its requester's buffer. */
+  recordForwarded(request: Request, pins: Pins): void {
+    if (!this.hotKeys.isActive) return;
+    const { dbIndex, requester, tookMs, views } = request;
+    const bytes = requestBytesOf(views?.all ?? request.args) + (requester.reply.sizeBytes ?? 0);
+    const measured = { call: request, dbIndex, micros: tookMs * 1000, bytes };
+    const keys = usedKeysOf(this.#commands, measured);
+    if (keys.length > 0) this.hotKeys.record(measured, keys, pins);
+  }
+
   /** CONFIG RESETSTAT. */
   resetSlots(): void {
     if (this.bySlot !== null) this.bySlot = noSlotTraffic();
@@ -86,7 +106,15 @@ export class Traffic implements TrafficPort {
     this.largeReplies.lengthMax = config.get("commandlog-large-reply-max-len");
     this.countsSlots = /yes|cpu|net/i.test(config.get("cluster-slot-stats-enabled"));
     if (this.countsSlots) this.bySlot ??= noSlotTraffic();
-    this.isOn = requestBytes >= 0 || replyBytes >= 0 || this.countsSlots;
+    this.#switch();
+  }
+
+  #switch(): void {
+    const wasOn = this.isOn;
+    this.countsKeys = this.hotKeys.isActive;
+    const logsSizes = Math.min(this.#requestBytesMin, this.#replyBytesMin) < Infinity;
+    this.isOn = logsSizes || this.countsSlots || this.countsKeys;
+    if (this.isOn && !wasOn) this.#switchedOn();
   }
 }
 

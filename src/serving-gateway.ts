@@ -7,6 +7,7 @@ import { allCommands } from "./commands/all-commands.ts";
 import { onLinkRulesChanged } from "./config/link-security.ts";
 import { rewriteConfigFile } from "./config/rewrite.ts";
 import { CommandTable } from "./engine/table.ts";
+import { ClientReporter } from "./gateway/client-reporter.ts";
 import { clusterPortOf } from "./gateway/cluster-port.ts";
 import { type CommandHost, gatewayCommandsOf } from "./gateway/commands.ts";
 import { gatewayFieldsOf, readinessOf, statusSourceOf } from "./gateway/gateway-status.ts";
@@ -64,6 +65,7 @@ export class ServingGateway {
   readonly #early: HeldClients;
   /** Set while the server is made. */
   #changes!: StreamedChanges;
+  readonly #reporter: ClientReporter;
   #hasUsers = false;
   #wasReady = false;
 
@@ -110,7 +112,10 @@ export class ServingGateway {
           clients,
           links: () => this.gateway.links,
           advanced: (link, index) => this.gateway.proxy.advance(link, index),
-          counted: (texts) => addInnerCounts(this.server.statistics, commands, texts),
+          counted: (texts) => {
+            addInnerCounts(this.server.statistics, commands, texts);
+            this.#reporter.countedByNode(texts);
+          },
         })),
       isVerified: (login) => this.gateway.logins.isVerified(login),
       forget: (client) => {
@@ -125,6 +130,8 @@ export class ServingGateway {
       runId: randomHex(random, 40),
       configFile: configFile ?? "",
     });
+    const { statistics } = this.server;
+    this.#reporter = new ClientReporter({ clock, statistics, links: () => this.gateway.links });
   }
 
   #newGateway(pause: Pause | undefined): [Gateway, Router] {
@@ -173,6 +180,7 @@ export class ServingGateway {
     return {
       links: gateway.links,
       logins: gateway.logins,
+      reporter: this.#reporter,
       server,
       get fields() {
         return gatewayFieldsOf(gateway);
@@ -186,6 +194,7 @@ export class ServingGateway {
     this.#clock.update(this.gateway.links, () => this.#early.resumeAll());
     this.#changes.update(isTick);
     this.server.messaging.send();
+    this.#reporter.update();
     if (isReady !== this.#wasReady) {
       this.#wasReady = isReady;
       logger.notice(`The gateway is ${readinessOf(this.gateway).text}`);
@@ -233,7 +242,10 @@ export class ServingGateway {
       openRequests: () => this.gateway.openRequests,
       isLeading: () => false,
       isHttpInUse,
-      prepare: (done) => done(),
+      prepare: (done) => {
+        this.#reporter.report();
+        done();
+      },
       finishReplies: (now, done) =>
         replies.deliver(
           now ? hurriedRepliesMs : config.get("leader-wait-timeout") + config.get("election-timeout"),

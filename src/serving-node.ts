@@ -182,6 +182,7 @@ export class ServingNode {
       gatewayRefusal: (hello) => this.#gateways.refusal(hello),
       gatewaySocketCount: () => this.#gateways.socketCount,
       gatewayFields: () => this.#gateways.fields,
+      sampleGateways: (done) => this.#gateways.sample(done),
       addressOfGateway: (id) => this.#gateways.addressOf(id),
     };
   }

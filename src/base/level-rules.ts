@@ -269,6 +269,8 @@ export const ruleLevels = {
   hasIdleLinks: 19,
   /** A node echoes a text for a gateway, which so tests whether large packets pass. */
   echoesForGateways: 19,
+  /** A node takes a gateway's reports on its clients, and asks it for samples of their activity. */
+  takesClientReports: 19,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

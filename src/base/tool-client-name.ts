@@ -3,7 +3,8 @@
 /** Such a connection is shown the addresses that nodes use instead of the announced ones, and the cluster despite `cluster-enabled no`. */
 export const toolClientName = "vlot-tool";
 
-const names = /^(?:auth|hello|ping|info|(?:acl|client|command|config|slowlog|hotkeys|latency|raft\..*)\b.*)$/;
+const names =
+  /^(?:auth|hello|ping|info|cluster\|(?:shards|getslotmigrations)|(?:acl|client|command|config|slowlog|hotkeys|latency|raft\..*)\b.*)$/;
 
 /**
  * Whether the command is one by which operators, tools and other nodes inspect a node. Those do not count as its workload. `fullName` is in

@@ -4,7 +4,7 @@
 import { asBytes } from "../base/byte-range.ts";
 import { byteStringOf } from "../base/byte-strings.ts";
 import type { Clock } from "../base/clock.ts";
-import { rulesAt } from "../base/level-rules.ts";
+import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import type { Logger } from "../base/logger.ts";
 import type { Config } from "../config/config.ts";
 import { textsIn } from "../engine/slots/encoded-replies.ts";
@@ -145,7 +145,12 @@ export class ClusterLinks implements ChosenLinks {
 
   #leadershipOf(link: number): Leadership | null {
     const leadership = this.#watchOfLink.get(link)?.leadershipOf(link) ?? null;
-    return rulesAt(this.#options.links().levelOf(link)).confirmsOnGateways ? leadership : null;
+    return this.rulesOf(link).confirmsOnGateways ? leadership : null;
+  }
+
+  /** What both ends of the link know. */
+  rulesOf(link: number): LevelRules {
+    return rulesAt(this.#options.links().levelOf(link));
   }
 
   takes(link: number, response: ProxyResponse): boolean {

@@ -15,6 +15,7 @@ import { errors } from "../resp/errors.ts";
 import { gatewayErrors } from "../resp/gateway-errors.ts";
 import type { Field } from "../server/metrics/info-section.ts";
 import type { Server } from "../server/server.ts";
+import type { ClientReporter } from "./client-reporter.ts";
 import type { ClusterLinks } from "./cluster-links.ts";
 import { runConfigGet, runConfigSet } from "./configuration.ts";
 import { runInfo, runResetStat } from "./info.ts";
@@ -25,6 +26,7 @@ import { callServer } from "./server-calls.ts";
 export interface CommandHost {
   readonly links: ClusterLinks;
   readonly logins: Logins;
+  readonly reporter: Pick<ClientReporter, "countedByNode">;
   readonly server: Server;
   /** The fields of INFO gateway. */
   readonly fields: readonly Field[];
@@ -81,7 +83,14 @@ function adapted(command: RunnableCommand, outer: Command, host: () => CommandHo
     const later = context.client.answerLater();
     const { client } = context;
     const call = { args, isAtMostOnce: command.flags.includes("write") };
-    callServer(host().links, context, call, (reply) => later.answer(() => client.pass(bytesOf(reply))));
+    host().reporter.countedByNode(["calls", fullName, "1"]);
+    callServer(host().links, context, call, (reply, isFromNode) =>
+      later.answer(() => {
+        const code = isFromNode ? /^-([^ \r]*)/.exec(reply)?.[1] : undefined;
+        if (code !== undefined) host().reporter.countedByNode(["errors", code, "1"]);
+        client.pass(bytesOf(reply));
+      }),
+    );
   });
 }
 

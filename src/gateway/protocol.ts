@@ -2,6 +2,9 @@
 // a link between shards (peer/proxy-codec.ts). The gateway's own requests have the client id 0, and begin with one of these words:
 //
 //   status clients version          no reply; for INFO gateways
+//   report on                       with on = 1, this link gets the gateway's reports (client-reporter.ts): any number of `sample`
+//   figures ms { figure name sum }  no reply; what the clients have done in the last milliseconds (server/metrics/gateway-totals.ts)
+//   sampled json                    no reply; the `Activity` that the node has asked for with `sample`
 //   login user password held        the ticket, or no text for a wrong password. Unless it is `held`, a view with that user comes first
 //   ticket user ticket              no reply; proves an earlier login
 //   logout user                     no reply; the gateway has dropped that user's ticket

@@ -1,6 +1,7 @@
 // Has a server run a local command for a client of this gateway.
 
 import type { LocalContext } from "../engine/context.ts";
+import { noReply, unsent } from "../engine/slots/call-outcome.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import type { ClusterLinks } from "./cluster-links.ts";
 import type { LeaderRequest } from "../forwarding/link-calls.ts";
@@ -20,7 +21,7 @@ export function callServer(
   links: ClusterLinks,
   { client, config }: Pick<LocalContext, "client" | "config">,
   { args, isAtMostOnce = false, protocol = client.protocol, shardId, timeoutMs }: ServerCall,
-  done: (reply: string) => void,
+  done: (reply: string, isFromNode: boolean) => void,
 ): void {
   links.requests.askLeader(
     {
@@ -31,6 +32,6 @@ export function callServer(
       limitsReply: timeoutMs !== undefined,
       isAtMostOnce,
     },
-    ({ reply }) => done(reply),
+    (outcome) => done(outcome.reply, outcome !== unsent && outcome !== noReply),
   );
 }

@@ -1,5 +1,6 @@
 // What a server is made of, and what it asks of the rest of the process.
 
+import type { GatewayActivity } from "../base/activity.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { MemoryBudget } from "../base/memory-budget.ts";
@@ -89,6 +90,8 @@ export interface NodeServices {
   gatewaySocketCount(): number;
   /** The fields of INFO gateways. */
   gatewayFields(): readonly Field[];
+  /** Has each gateway that reports to this node take a sample of its activity. */
+  sampleGateways(done: (samples: readonly GatewayActivity[]) => void): void;
   /** `host:port` of a connected gateway; "" for any other id. */
   addressOfGateway(id: number): string;
 }

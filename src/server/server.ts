@@ -2,6 +2,7 @@
 // connections are accepted in `acceptor.ts`, periodic work is in `housekeeping.ts`, what a client does in `client.ts`,
 // what becomes of its commands in `router.ts`, what the cluster does in the node.
 
+import type { Activity, GatewayActivity, NodeActivity } from "../base/activity.ts";
 import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
@@ -116,7 +117,7 @@ export class Server implements ServerPort, ClientHost {
       for (const { account } of this.clients) account.skipEarlierReplies();
     });
     this.statistics = new Statistics(options.commands, slowCommands, this.traffic);
-    this.#history = new WorkloadHistory(this.statistics.commands, options.status);
+    this.#history = new WorkloadHistory(this.statistics, options.status);
     this.plainRedirects = new PlainRedirects(options.clock, options.logger);
     this.garbageLimit = new GarbageLimit({
       clock: options.clock,
@@ -286,6 +287,7 @@ export class Server implements ServerPort, ClientHost {
         nodes: () => cluster.slots(link),
         gateways: () =>
           this.#options.node?.gatewayFields()?.concat(this.access.refusedGateways.fields) ?? null,
+        gatewayClients: () => (this.isGateway ? null : statistics.gateways.fields),
         databases,
       },
       sections,
@@ -332,6 +334,20 @@ export class Server implements ServerPort, ClientHost {
 
   get slowLog(): SlowLogPort {
     return this.statistics.slowCommands.log;
+  }
+
+  sampleActivity(done: (activity: NodeActivity) => void): void {
+    let own: Activity | null = null;
+    let gateways: readonly GatewayActivity[] | null = null;
+    const end = (): void => void (own !== null && gateways !== null && done({ own, gateways }));
+    this.traffic.activity.sample((activity) => {
+      own = activity;
+      end();
+    });
+    this.#node.sampleGateways((samples) => {
+      gateways = samples;
+      end();
+    });
   }
 
   get latency(): LatencyPort {
@@ -385,6 +401,10 @@ export class Server implements ServerPort, ClientHost {
   }
 
   // ── What clients need ───────────────────────────────────────────────────────────────────────────────────────────
+
+  get isGateway(): boolean {
+    return this.#options.node === null;
+  }
 
   contextFor(client: Client): LocalContext {
     return this.#context.for(client);

@@ -96,6 +96,7 @@ export class Serving {
         gatewayRefusal: () => null,
         memorySpace: () => null,
         gatewaySocketCount: () => 0,
+        sampleGateways: (done) => done([]),
         gatewayFields: () => [["connected_gateways", 0]],
         addressOfGateway: () => "",
       },

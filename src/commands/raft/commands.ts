@@ -1,5 +1,6 @@
 // The family of RAFT.* commands.
 
+import { activityCommand } from "./activity.ts";
 import { gatewayCommand } from "./gateway.ts";
 import { optionsCommand } from "./options.ts";
 import { restartCommand } from "./restart.ts";
@@ -24,5 +25,6 @@ export const raftCommands: readonly Command[] = [
   restartCommand,
   optionsCommand,
   slotSizesCommand,
+  activityCommand,
   ...witnessCommands,
 ];

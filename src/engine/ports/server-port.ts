@@ -1,5 +1,6 @@
 // The process as a local command sees it. The server implements this port.
 
+import type { NodeActivity } from "../../base/activity.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { ClientLink } from "../../shard-state/client-address.ts";
 import type { DenialLog } from "../permissions/denial-log.ts";
@@ -45,6 +46,8 @@ export interface ServerPort {
   purgeMemory(): void;
   readonly slowLog: SlowLogPort;
   readonly traffic: TrafficPort;
+  /** For RAFT.ACTIVITY. `done` is called within two seconds. */
+  sampleActivity(done: (activity: NodeActivity) => void): void;
   readonly latency: LatencyPort;
   /** The latencies of the commands that were called while latency-tracking was on. */
   commandDurations(): readonly CommandDurations[];

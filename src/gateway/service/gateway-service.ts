@@ -1,6 +1,7 @@
 // What a node does for gateways: it accepts their links, and pushes its view and its messages to them. It costs nothing while it has
 // none. Nothing here waits for a gateway, and all that is kept for one ends soon after its last link.
 
+import type { GatewayActivity } from "../../base/activity.ts";
 import { flatCopyOf } from "../../base/byte-strings.ts";
 import type { Timer } from "../../base/clock.ts";
 import { gatewaysLevel } from "../../base/version.ts";
@@ -265,17 +266,37 @@ export class GatewayService {
     // A gateway that has a relayed link only tests its direct one.
     const ordered = [...this.#sessions].toSorted((one, other) => one.hello.from - other.hello.from);
     const sessions = new Map(ordered.map((session) => [session.from, session]));
+    const reporting = this.#reporting;
     const lines = Array.from(sessions.values(), (session, at): Field => {
       const { address, hello, id, openedMs, status } = session;
       const tokenId = this.#admissions.get(session)?.connection.tokenId;
       const user = (hello.user ?? "").replace(/[^\w.@-]/g, "?");
       const seconds = Math.floor((nowMs - openedMs) / 1000);
+      const figures = reporting.get(session.from)?.reports.text;
       return [
         `gateway${at}`,
-        `id=${id},addr=${address},version=${status.version},user=${user},clients=${status.clientCount},via=${hello.from},connected_seconds=${seconds}${tokenId === undefined ? "" : `,token=${tokenId}`}`,
+        `id=${id},addr=${address},version=${status.version},user=${user},clients=${status.clientCount},via=${hello.from},connected_seconds=${seconds}${tokenId === undefined ? "" : `,token=${tokenId}`}${figures === undefined ? "" : `,${figures}`}`,
       ];
     });
     return [["connected_gateways", lines.length], ...lines];
+  }
+
+  /** As `NodeServices.sampleGateways`. */
+  sample(done: (samples: readonly GatewayActivity[]) => void): void {
+    const sessions = [...this.#reporting.values()];
+    const samples: GatewayActivity[] = [];
+    if (sessions.length === 0) done(samples);
+    for (const { address, id, reports } of sessions)
+      reports.sample((activity) => {
+        if (samples.push({ id, address, activity }) === sessions.length) done(samples);
+      });
+  }
+
+  /** By the id of each gateway that reports to this node, the newest link on which it does. */
+  get #reporting(): ReadonlyMap<number, GatewaySession> {
+    return new Map(
+      [...this.#sessions].flatMap((session) => (session.reports.isOn ? [[session.from, session]] : [])),
+    );
   }
 
   /** As `NodeServices.addressOfGateway`. */

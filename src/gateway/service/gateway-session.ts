@@ -35,6 +35,7 @@ import type { Server } from "../../server/server.ts";
 import { argsOfGatewayCall, refusalOfGatewayCall } from "../../shard-entries/gateway-rights.ts";
 import { isRefusedOnGateway } from "../commands.ts";
 import { encodedTexts, echoWord, leadsWord, type MemberView, positionId, viewId } from "../protocol.ts";
+import { ClientReports } from "./client-reports.ts";
 import { optionOfOneNodeIn, withoutSecrets } from "./configuration-calls.ts";
 import { GatewaySubscriptions } from "./gateway-subscriptions.ts";
 import type { GatewayUsers } from "./gateway-users.ts";
@@ -82,6 +83,7 @@ export class GatewaySession implements TargetSession {
   readonly link: Link;
   readonly users: ProvenUsers;
   readonly changes: PushedChanges;
+  readonly reports: ClientReports;
   readonly openedMs: number;
   /** What the gateway has said of itself. */
   status = { clientCount: 0, version: "" };
@@ -120,6 +122,7 @@ export class GatewaySession implements TargetSession {
       },
       refused: (user) => this.#recordDenial({ kind: "auth", object: "AUTH", user }),
     });
+    this.reports = new ClientReports(clock, server.statistics.gateways);
     this.#subscriptions = new GatewaySubscriptions(this.users);
     this.#calls = new LocalCalls(server, config, connection.remoteAddress);
     this.changes = new PushedChanges({
@@ -328,7 +331,7 @@ export class GatewaySession implements TargetSession {
     }
   }
 
-  /** The requests by which a gateway gives its clients the replies of a leader. */
+  /** The requests by which a gateway gives its clients the replies of a leader, and reports on these clients. */
   #takeForReplies(
     request: ProxyRequest<readonly string[]>,
     answer: (texts: readonly string[]) => void,
@@ -339,6 +342,9 @@ export class GatewaySession implements TargetSession {
     else if (word === leadsWord)
       answerLeads(member, request.args.slice(1), (isLeading) => answer(isLeading ? yes : no));
     else if (word === "count") this.changes.count(this.from, first === "1", answer);
+    else if (word === "report") this.reports.switchTo(first === "1" ? answer : null);
+    else if (word === "figures") this.reports.add(request.args.slice(1));
+    else if (word === "sampled") this.reports.sampled(first ?? "");
     else if (word === headroomWord || word === noWritesWord)
       this.sender.response(answerAtOnce(member, commands, request));
     else this.#fail(request.requestId, errors.syntax);

@@ -113,6 +113,8 @@ export class Account implements MonitoredClient {
     const counters = statistics.commands.of(command);
     if (how.isFromHere || request.tookMs > 0) statistics.called(this.#client, sent, request.tookMs);
     else counters.calls++;
+    if (command === exec && !how.isFromHere)
+      statistics.slowCommands.recordTransaction(this.#client, request.tookMs);
     if (how.failed) counters.failedCalls++;
     // A transaction counts with all that it has queued.
     if (statistics.traffic.isOn) this.#measure(request, request.tookMs, sent);
@@ -137,7 +139,9 @@ export class Account implements MonitoredClient {
 
   /** A command has been refused, and its error has been written. */
   refused(args: readonly string[]): void {
-    this.#host.statistics.commands.rejected(args);
+    const { commands, traffic } = this.#host.statistics;
+    commands.rejected(args);
+    if (traffic.activity.isActive) traffic.activity.refused(this.#client);
     this.#out.countErrors();
     this.skipEarlierReplies();
   }
@@ -161,7 +165,7 @@ export class Account implements MonitoredClient {
       // The keys of EXEC are in the transaction that ran for it.
       const keyed = shown.command === exec ? call : shown;
       const bytes = (keyed === call ? requestBytes : requestBytesOf(keyed.args)) + replyBytes;
-      traffic.recordKeys({ call: keyed, dbIndex, micros: tookMs * 1000, bytes }, pins);
+      traffic.recordKeys(this.#client, { call: keyed, dbIndex, micros: tookMs * 1000, bytes }, pins);
     }
     if (traffic.countsSlots && command.scope === "data")
       traffic.recordSlot({ command, args: call.args, dbIndex, tookMs }, pins, requestBytes, replyBytes);

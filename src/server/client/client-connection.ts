@@ -26,6 +26,7 @@ import { InputHold } from "./input-hold.ts";
 import type { WindowedInput } from "./input-window.ts";
 import { Pace } from "./pace.ts";
 import type { ClientSocket } from "./peer-connection.ts";
+import { ReplyTimer } from "./reply-timer.ts";
 import { type Successor, Takeover } from "./takeover.ts";
 import type { Client } from "./client.ts";
 
@@ -59,6 +60,8 @@ export class ClientConnection implements WindowedInput {
   readonly #hold: InputHold;
   readonly #refusal: string | null;
   readonly #queue: CommandQueue;
+  /** Null on a node. */
+  readonly #timer: ReplyTimer | null;
   #processing = false;
   /** Input is left that could not be used yet. */
   #inputWaits = false;
@@ -90,6 +93,7 @@ export class ClientConnection implements WindowedInput {
     this.#refusal = refusal;
     this.#parser = new RequestParser(host.requestLimits, client.access.isLoggedIn);
     this.#hold = new InputHold(socket);
+    this.#timer = host.isGateway ? new ReplyTimer(host.clock, host.statistics.replyTimes) : null;
     out.unavailable = () => {
       this.failureCount++;
       this.#failedUpToBytes = this.receivedBytes;
@@ -136,6 +140,7 @@ export class ClientConnection implements WindowedInput {
 
   /** The client's command has begun to wait for a key. */
   blocked(): void {
+    this.#timeReplies();
     this.#updateHold();
     if (this.#inputEnded) this.#host.flushLater(this);
   }
@@ -179,6 +184,7 @@ export class ClientConnection implements WindowedInput {
     this.client.wait.isDelayed = false;
     const { length } = chunk;
     this.#parser.push(chunk);
+    this.#timer?.received(this.client.lastActiveAtMs, this.receivedBytes);
     this.process();
     this.#host.memoryBudget.record(2 * length);
     // Pausing the socket limits the input that waits. This limits one endless command, and the input of a blocked client.
@@ -222,6 +228,8 @@ export class ClientConnection implements WindowedInput {
     this.#inputWaits = !this.#consume();
     this.#processing = false;
     if (this.#closed) return;
+    // Otherwise the flush does it.
+    if (this.#out.sizeBytes === 0) this.#timeReplies();
     this.#updateHold();
     if (this.#inputEnded && !this.#inputWaits) {
       if (this.#hasPending()) this.#inputWaits = true;
@@ -268,6 +276,7 @@ export class ClientConnection implements WindowedInput {
     const { usedBytes } = this.#parser;
     const args = this.#parser.next();
     if (args !== null) this.unsentBytes = this.#parser.usedBytes - usedBytes;
+    if (args !== null) this.#timer?.parsed(this.#parser.usedBytes);
     if (args === null && this.#parser.error !== null) this.#protocolError(this.#parser.error);
     else if (args !== null) this.#out.beginCommand();
     return args;
@@ -339,6 +348,7 @@ export class ClientConnection implements WindowedInput {
     if (this.#isSocketGone) return this.#runsWithoutSocket ? undefined : this.close();
     const unsentBytes = this.#out.sizeBytes;
     const sent = this.#out.flush();
+    this.#timeReplies();
     this.#recordedBytes = Math.min(this.#recordedBytes, this.#out.sizeBytes);
     if (!this.#closing && this.#takeover === null) this.#updateHold();
     if (this.#out.sizeBytes < unsentBytes) this.client.lastActiveAtMs = this.#host.clock.monotonicMs();
@@ -350,6 +360,16 @@ export class ClientConnection implements WindowedInput {
     else if (this.#takeover !== null) this.#completeTakeover(this.#takeover);
     else if (this.#closing && !this.#hasPending()) this.close();
     else if (this.#inputEnded && this.client.wait.isForKeys) this.close();
+  }
+
+  #timeReplies(): void {
+    // The command that is being dispatched has no place yet.
+    if (this.#timer === null || this.#processing) return;
+    const { length, unstarted } = this.#queue;
+    const { isForLater, isForOthers } = this.client.wait;
+    const startedCount = Math.max(length, Number(isForLater));
+    // No command starts behind one that waits for others.
+    this.#timer.answered(startedCount + unstarted.length, isForOthers ? startedCount - 1 : -1);
   }
 
   /** The socket takes bytes again. */

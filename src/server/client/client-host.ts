@@ -39,6 +39,7 @@ export interface ClientHost {
   readonly access: AccessControl;
   readonly messaging: Messaging;
   readonly innerCalls: InnerCallLog;
+  readonly isGateway: boolean;
   readonly followerMode: () => FollowerMode;
   /** The option `standalone`. */
   readonly isStandalone: () => boolean;

@@ -355,12 +355,35 @@ export const vlotSections = [
     fields: [
       ["The [gateways](gateway.md) that have a link to this node.", "connected_gateways"],
       [
-        "Each gateway: its `id`, which is the same on all nodes; its `addr`, `version`, `user` and `clients`; the member that relays the link (`via`, or 0); `connected_seconds`; and the id of its `token`.",
+        "Each gateway: its `id`, which is the same on all nodes; its `addr`, `version`, `user` and `clients`; the member that relays the link (`via`, or 0); `connected_seconds`; and the id of its `token`. The one node to which it [reports](monitoring.md#the-clients-of-gateways) adds its `commands` and `errors` since that link opened, and for about the last second `ops_per_sec`, `errors_per_sec`, the mean `latency_usec`, and the upper bound `latency_p99_usec`.",
         "gateway<n>",
       ],
       [
         "The `host` and `user` of each gateway whose login was refused within the last minute.",
         "refused_gateway<n>",
+      ],
+    ],
+  },
+  {
+    name: "gateway_clients",
+    about:
+      "A node returns this section only if it is named. It has what gateways have [reported](monitoring.md#the-clients-of-gateways) to this node since its start or `CONFIG RESETSTAT`, so add up all nodes.",
+    fields: [
+      [
+        "Connections that gateways have accepted, and refused.",
+        "gateways_connections_received gateways_rejected_connections",
+      ],
+      [
+        "The commands of their clients, without those that a node counts itself, and all errors.",
+        "gateways_commands_processed gateways_error_replies",
+      ],
+      [
+        "The latency of those commands: its sum, and how many took at most each number of microseconds.",
+        "gateways_latency_usec gateways_latency_buckets",
+      ],
+      [
+        "Each command's `calls` and execution time, and the `count` of each error code, without what a node counts itself.",
+        "gateways_cmdstat_<name> gateways_errorstat_<name>",
       ],
     ],
   },
@@ -392,7 +415,7 @@ export const vlotSections = [
       "A node returns this section only if it is named. It keeps the figures in memory, for the console's charts.",
     fields: [
       [
-        "The node's counts of commands and syncs at that Unix time, every ten seconds of the last hour.",
+        "The node's counts of commands and syncs, and those that gateways have reported to it, at that Unix time, every ten seconds of the last hour.",
         "at_<n>",
       ],
     ],

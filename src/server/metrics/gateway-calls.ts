@@ -3,8 +3,11 @@
 import type { CommandTable } from "../../engine/table.ts";
 import type { Statistics } from "./statistics.ts";
 
-/** What a sum counts: a figure of the command with its name, or the errors with that code. */
-export type InnerFigure = (typeof commandFigures)[number] | "errors";
+/**
+ * What a sum counts: a figure of the command with its name, or the errors with that code. Those that are `raised` have ended a script, so
+ * the gateway counts them by itself.
+ */
+export type InnerFigure = (typeof commandFigures)[number] | "errors" | "raised";
 
 const commandFigures = ["calls", "micros", "failedCalls", "rejectedCalls"] as const;
 

@@ -89,6 +89,7 @@ export interface InfoSources {
   /** The members, with their addresses for the client that asks. */
   readonly nodes: () => readonly ClusterNodeView[];
   readonly gateways?: Section["fields"];
+  readonly gatewayClients?: Section["fields"];
   /** Those of all shards, where they are to be shown. */
   readonly databases?: KeyspaceStatus["databases"] | undefined;
 }
@@ -149,6 +150,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     section("raft_machine", "everything", () => machine(figures().machine())),
     ...raftSections(raft),
     section("Gateways", "named", () => sources.gateways?.() ?? null),
+    section("gateway_clients", "named", () => sources.gatewayClients?.() ?? null),
     section("workload_history", "named", () => sources.history),
   ];
 }

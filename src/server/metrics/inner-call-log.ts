@@ -211,7 +211,7 @@ export class InnerCallLog implements InnerCalls {
     }
     // The gateway counts an error reply itself.
     if (this.#recentErrors.at(-1)?.[0] === "errors" && this.#isRaisedIn(request.requester.reply))
-      this.#recentErrors.pop();
+      calls.add("raised", this.#recentErrors.pop()![1], 1);
     for (const [figure, name] of this.#recentErrors) calls.add(figure, name, 1);
     if (calls.isMonitored) (request.report ??= new CallReport(false)).innerCalls = this.#monitors.takeInner();
   }

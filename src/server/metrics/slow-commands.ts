@@ -8,10 +8,14 @@ import type { LongWait } from "../../engine/requests/request.ts";
 import { LatencyMonitor } from "./latency-monitor.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";
 
+const transactionsMax = 32;
+
 export class SlowCommands {
   /** Faster commands need not be recorded. */
   thresholdMs = Infinity;
   readonly log: SlowLog;
+  /** The slow EXECs of a gateway's clients. The node logs their commands, but does not know the clients. */
+  readonly transactions = new SlowLog(transactionsMax);
   readonly latency: LatencyMonitor;
   readonly #wallMs: () => number;
   readonly #addressOf: (nodeId: LongWait["nodeId"]) => string;
@@ -42,6 +46,12 @@ export class SlowCommands {
       this.log.add({ caller, args, tookMs, atSeconds: Math.floor(this.#wallMs() / 1000) });
     }
     this.latency.note(command.flags.includes("fast") ? "fast-command" : "command", tookMs);
+  }
+
+  /** Another process has executed a transaction of `caller` in `tookMs`. */
+  recordTransaction(caller: Sender, tookMs: number): void {
+    if (tookMs === 0 || tookMs < this.#loggedMs) return;
+    this.transactions.add({ caller, args: ["EXEC"], tookMs, atSeconds: Math.floor(this.#wallMs() / 1000) });
   }
 
   /** Records a write that had to wait for a long time before it was executed. */

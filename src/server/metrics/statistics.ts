@@ -7,6 +7,8 @@ import type { CommandTable } from "../../engine/table.ts";
 import type { RunnableCommand } from "../../engine/command.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import { CommandLedger } from "./command-statistics.ts";
+import { GatewayTotals } from "./gateway-totals.ts";
+import { ReplyTimes } from "./reply-times.ts";
 import type { SlowCommands } from "./slow-commands.ts";
 import type { Sender } from "./slow-log.ts";
 import type { Traffic } from "./traffic.ts";
@@ -68,6 +70,12 @@ export class Statistics {
   readonly commands: CommandLedger;
   readonly slowCommands: SlowCommands;
   readonly traffic: Traffic;
+  /** Only a gateway measures these. */
+  readonly replyTimes = new ReplyTimes();
+  /** Only a node has these. */
+  readonly gateways: GatewayTotals;
+  /** How often the counters were reset. */
+  resetCount = 0;
   readonly commandRate = new Rate();
   readonly inputRate = new Rate();
   readonly outputRate = new Rate();
@@ -76,6 +84,7 @@ export class Statistics {
   constructor(table: CommandTable, slowCommands: SlowCommands, traffic: Traffic) {
     this.traffic = traffic;
     this.commands = new CommandLedger(table);
+    this.gateways = new GatewayTotals(table);
     this.slowCommands = slowCommands;
   }
 
@@ -131,6 +140,9 @@ export class Statistics {
     this.peakMemoryBytes = 0;
     this.peakProcessBytes = 0;
     this.commands.reset();
+    this.replyTimes.reset();
+    this.gateways.reset();
+    this.resetCount++;
     this.traffic.resetSlots();
   }
 }

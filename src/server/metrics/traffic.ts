@@ -10,6 +10,7 @@ import { slotOfCall } from "../../engine/slots/ownership.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
 import type { Pins } from "../../shard-state/pins.ts";
+import { ActivitySampler, type SampledClient } from "./activity-sampler.ts";
 import { HotKeys } from "./hot-keys.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";
 import { slotCount } from "../../shard-state/slots.ts";
@@ -40,6 +41,7 @@ export class Traffic implements TrafficPort {
   /** Whether commands must also be passed to `recordKeys`. */
   countsKeys = false;
   readonly hotKeys: HotKeys;
+  readonly activity: ActivitySampler;
   readonly largeRequests = new SlowLog(0);
   readonly largeReplies = new SlowLog(0);
   bySlot: SlotTraffic | null = null;
@@ -55,6 +57,7 @@ export class Traffic implements TrafficPort {
     this.#wallMs = () => clock.wallMs();
     this.#switchedOn = switchedOn;
     this.hotKeys = new HotKeys(clock, () => this.#switch());
+    this.activity = new ActivitySampler(clock, () => this.#switch());
     for (const name of optionNames) config.onChange(name, () => this.#adopt(config));
     this.#adopt(config);
   }
@@ -76,9 +79,10 @@ export class Traffic implements TrafficPort {
     this.bySlot.bytesOut[slot]! += replyBytes;
   }
 
-  /** Counts a call for its keys. */
-  recordKeys(measured: MeasuredCall, pins: Pins): void {
+  /** Counts a call for its keys and its client. */
+  recordKeys(client: SampledClient, measured: MeasuredCall, pins: Pins): void {
     const keys = usedKeysOf(this.#commands, measured);
+    if (this.activity.isActive) this.activity.record(client, measured, keys);
     if (keys.length > 0 && this.hotKeys.isActive) this.hotKeys.record(measured, keys, pins);
   }
 
@@ -111,7 +115,7 @@ export class Traffic implements TrafficPort {
 
   #switch(): void {
     const wasOn = this.isOn;
-    this.countsKeys = this.hotKeys.isActive;
+    this.countsKeys = this.hotKeys.isActive || this.activity.isActive;
     const logsSizes = Math.min(this.#requestBytesMin, this.#replyBytesMin) < Infinity;
     this.isOn = logsSizes || this.countsSlots || this.countsKeys;
     if (this.isOn && !wasOn) this.#switchedOn();

@@ -3,8 +3,8 @@
 
 import { isObserving } from "../../base/tool-client-name.ts";
 import type { StatusSource } from "../../node/status/status.ts";
-import type { CommandLedger } from "./command-statistics.ts";
 import type { Field } from "./info-section.ts";
+import type { Statistics } from "./statistics.ts";
 
 const intervalSeconds = 10;
 const samplesMax = 3600 / intervalSeconds + 1;
@@ -12,12 +12,15 @@ const samplesMax = 3600 / intervalSeconds + 1;
 export class WorkloadHistory {
   /** Oldest first. */
   readonly fields: Field[] = [];
-  readonly #commands: CommandLedger;
+  readonly #statistics: Pick<Statistics, "commands" | "gateways">;
   readonly #status: Pick<StatusSource, "raftStatus">;
   #lastSeconds = 0;
 
-  constructor(commands: CommandLedger, status: Pick<StatusSource, "raftStatus">) {
-    this.#commands = commands;
+  constructor(
+    statistics: Pick<Statistics, "commands" | "gateways">,
+    status: Pick<StatusSource, "raftStatus">,
+  ) {
+    this.#statistics = statistics;
     this.#status = status;
   }
 
@@ -28,7 +31,7 @@ export class WorkloadHistory {
     this.#lastSeconds = seconds;
     let calls = 0;
     let micros = 0;
-    for (const command of this.#commands.used()) {
+    for (const command of this.#statistics.commands.used()) {
       if (isObserving(command.name)) continue;
       calls += command.calls;
       micros += command.micros;
@@ -36,7 +39,9 @@ export class WorkloadHistory {
     const { log, role } = this.#status.raftStatus();
     const work = `calls=${calls},usec=${Math.round(micros)}`;
     const syncs = `fsyncs=${log.syncCount},fsync_usec=${Math.round(log.syncTotalMicros)}`;
-    const sample = `${work},${syncs},leader=${Number(role === "leader")}`;
+    const { commands, errors, replies } = this.#statistics.gateways.sums;
+    const reported = `gateway_calls=${commands},gateway_errors=${errors},gateway_replies=${replies.count},gateway_usec=${replies.micros}`;
+    const sample = `${work},${syncs},leader=${Number(role === "leader")},${reported}`;
     if (this.fields.push([`at_${seconds}`, sample]) > samplesMax) this.fields.shift();
   }
 }

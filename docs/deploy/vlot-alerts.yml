@@ -213,6 +213,33 @@ groups:
           summary: "A cross-shard transaction has held its locks on {{ $labels.instance }} for {{ $value | humanizeDuration }}."
           description: "`vlot doctor` names the shard that has to decide it."
 
+      - alert: VlotGatewayErrors
+        # A refused command is an error, but not a command. So this also holds when a gateway refuses everything.
+        expr: |
+          sum by (job, gateway) (rate(vlot_gateways_each_errors_total[5m])) > 0.1
+          > 0.02 * sum by (job, gateway) (rate(vlot_gateways_each_commands_total[5m]))
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "More than 2% of the commands through the gateway {{ $labels.gateway }} fail."
+          description: "The dashboard shows the error codes, and `vlot top` the clients."
+
+      - alert: VlotGatewayClientsSlow
+        expr: histogram_quantile(0.99, sum by (job, le) (rate(vlot_gateways_latency_seconds_bucket[5m]))) > 0.5
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The 99th percentile of the latency through the gateways of {{ $labels.job }} is {{ $value | humanizeDuration }}."
+          description: "`vlot top` shows the latency of each gateway, the slowest commands, and the busiest keys and clients."
+
+      - alert: VlotGatewayRefusesClients
+        expr: sum by (job) (increase(vlot_gateways_rejected_connections_total[5m])) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "A gateway of {{ $labels.job }} refuses connections."
+          description: "`vlot status` shows the clients of each gateway. Raise its maxclients, or find the application that leaks connections."
+
       - alert: VlotCertificateExpires
         expr: vlot_certificate_expires_in_seconds < 14 * 86400
         labels: { severity: ticket }

@@ -17,6 +17,22 @@ export interface GatewayLink {
   readonly connectedSeconds: number;
   /** The id of the cluster token that the link uses; "" for none. */
   readonly tokenId: string;
+  /** Null unless the gateway reports to this node. */
+  readonly load: GatewayLoad | null;
+}
+
+/** What a gateway's clients do. */
+export interface GatewayLoad {
+  /** Since the link opened. */
+  readonly commands: number;
+  readonly errors: number;
+  /** The other figures cover about the last second. */
+  readonly commandsPerSecond: number;
+  readonly errorsPerSecond: number;
+  /** The mean; null if no command was measured. */
+  readonly latencyMs: number | null;
+  /** An upper bound; null beyond the highest one. */
+  readonly p99Ms: number | null;
 }
 
 /** What this file needs to know of a node. */
@@ -60,6 +76,7 @@ export function gatewayLinksIn(fields: InfoFields): readonly GatewayLink[] | nul
       via: Number(text("via")),
       connectedSeconds: Number(text("connected_seconds")),
       tokenId: text("token"),
+      load: parts.has("commands") ? loadIn((part) => Number(text(part))) : null,
     };
   });
 }
@@ -72,6 +89,18 @@ export function refusedGatewaysIn(fields: InfoFields): readonly string[] {
   });
 }
 
+function loadIn(number: (part: string) => number): GatewayLoad {
+  const p99Micros = number("latency_p99_usec");
+  return {
+    commands: number("commands"),
+    errors: number("errors"),
+    commandsPerSecond: number("ops_per_sec"),
+    errorsPerSecond: number("errors_per_sec"),
+    latencyMs: p99Micros === 0 ? null : number("latency_usec") / 1000,
+    p99Ms: p99Micros === Infinity ? null : p99Micros / 1000,
+  };
+}
+
 /** Merges the links of the nodes of all shards by the gateways' ids. The result is sorted by address. */
 export function gatewayViews(nodes: readonly LinkedNode[]): readonly GatewayView[] {
   const leaders = nodes.filter(({ role, gateways }) => role === "leader" && gateways !== null);
@@ -81,6 +110,8 @@ export function gatewayViews(nodes: readonly LinkedNode[]): readonly GatewayView
     const direct = ends.filter(({ link }) => link.via === 0);
     const isRelayed = (leader: LinkedNode): boolean =>
       linked.has(leader) && !direct.some(({ node }) => node === leader);
+    // A node that has lost the link may not know that yet.
+    const loads = ends.flatMap(({ link }) => link.load ?? []);
     const { id, address, version, user, clients, tokenId } = (direct[0] ?? ends[0]!).link;
     return {
       id,
@@ -89,6 +120,7 @@ export function gatewayViews(nodes: readonly LinkedNode[]): readonly GatewayView
       user,
       clients,
       tokenId,
+      load: loads.toSorted((a, b) => b.commandsPerSecond - a.commandsPerSecond)[0] ?? null,
       connectedSeconds: Math.max(...ends.map(({ link }) => link.connectedSeconds)),
       nodes: [...linked].map((node) => node.address),
       relayedLeaders: leaders.filter(isRelayed).map((leader) => leader.address),

@@ -64,3 +64,34 @@ test("screenOf() shows each node in its line, and what is wrong below", () => {
     "RISK  10.0.0.2:6379 does not answer.",
   ]);
 });
+
+test("screenOf() adds the gateways to the rate, and shortens the lower tables to fit a terminal", () => {
+  const load = { commandsPerSecond: 100, errorsPerSecond: 0, latencyMs: 0.5, p99Ms: 2.5 };
+  const gateways = Array.from({ length: 12 }, (_, at) => ({
+    id: `${at}`,
+    address: `g${at}:1`,
+    clients: 2,
+    via: 0,
+    load,
+  }));
+  const source = { via: "g0:1", isGateway: true, address: "127.0.0.1:5", name: "", micros: 0, bytes: 0 };
+  const keys = Array.from({ length: 10 }, (_, at) => ({
+    ...source,
+    key: `k${at}\n`,
+    database: 0,
+    commands: 9,
+  }));
+  const activity = {
+    keys,
+    clients: [{ ...source, commands: 90, user: "app" }],
+    slowCommands: [],
+    missing: [],
+  };
+  const lines = screenOf(viewOf([{ ...node, gateways }], []), new Date(0), activity, 23);
+  expect(lines[0]).toContain("2435 commands/s");
+  expect(lines.length).toBeWithin(20, 24);
+  expect(lines).toContain("g0:1     100         0         2        0.5 ms   < 2.5 ms");
+  expect(lines).toContain("and 7 more, which vlot status lists");
+  expect(lines).toContain("9           0.0%  0 B      gateway g0:1  127.0.0.1:5  k4\\x0a");
+  expect(lines.at(-2)).toContain("BUSIEST CLIENTS");
+});

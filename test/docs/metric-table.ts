@@ -17,6 +17,7 @@ const groups = [
   ["The archive", "vlot_archive_"],
   ["The tier", "vlot_tier_"],
   ["Cross-shard commands", "vlot_cross_shard_"],
+  ["The clients of gateways, on nodes", "vlot_gateways_"],
   ["Gateways", "vlot_gateway_"],
   ["TLS", "vlot_"],
   ["As in redis_exporter", "redis_"],
@@ -30,6 +31,8 @@ function fullInfo(): string {
       (title) => `# ${title}\r\n${plain.join("\r\n")}`,
     ),
     "slave0:ip=a,port=1,state=online,offset=1",
+    ...["# Gateways", "connected_gateways:1", "gateway0:id=1,addr=a,commands=1"],
+    ...["# gateway_clients", "gateways_cmdstat_get:calls=1", "gateways_errorstat_ERR:count=1"],
     ...["# Keyspace", "db0:keys=1", "# Errorstats", "errorstat_ERR:count=1"],
     ...["# Commandstats", "cmdstat_get:calls=1", "# Latencystats", "latency_percentiles_usec_get:p50=1"],
   ].join("\r\n");

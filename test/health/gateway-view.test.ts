@@ -99,6 +99,7 @@ test("vlot status has a row for each gateway, and no table without any", () => {
 test("the console lists a gateway with a problem first, and says how many it leaves out", () => {
   const gateways = Array.from({ length: 30 }, (_, at) => ({
     ...{ id: `g${at}`, address: `app${at}:6379`, version: "0.17.0", clients: 1, connectedSeconds: 60 },
+    load: null,
     problem: at === 29 ? "no link to the leader m1:1" : "",
   }));
   expect(gatewaysView({ gateways: [] })).toBeNull();

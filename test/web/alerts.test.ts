@@ -45,6 +45,14 @@ function metricsOf(instance) {
     vlot_archive_failing: 0,
     vlot_archive_gaps_total: 1,
     vlot_certificate_expires_in_seconds: 60 * 86_400,
+    ...(instance === "a1" && {
+      'vlot_gateways_each_commands_total{gateway="g"}': "0+60000x35",
+      'vlot_gateways_each_errors_total{gateway="g"}': "0+600x35",
+      'vlot_gateways_latency_seconds_bucket{le="0.01"}': "0+1000x35",
+      'vlot_gateways_latency_seconds_bucket{le="1"}': "0+1000x35",
+      'vlot_gateways_latency_seconds_bucket{le="+Inf"}': "0+1000x35",
+      vlot_gateways_rejected_connections_total: 3,
+    }),
   };
 }
 
@@ -196,6 +204,26 @@ const cases = [
     "a cross-shard transaction keeps its locks",
     { b1: { vlot_cross_shard_oldest_seconds: 45 } },
     [["VlotTransactionUnresolved", { instance: "b1" }]],
+  ],
+  [
+    "a gateway's commands fail",
+    { a1: { 'vlot_gateways_each_errors_total{gateway="g"}': "0+3000x35" } },
+    [["VlotGatewayErrors", { gateway: "g" }]],
+  ],
+  [
+    "a gateway refuses all commands",
+    { a1: { 'vlot_gateways_each_commands_total{gateway="g"}': "0+0x35" } },
+    [["VlotGatewayErrors", { gateway: "g" }]],
+  ],
+  [
+    "the clients of gateways wait",
+    { a1: { 'vlot_gateways_latency_seconds_bucket{le="0.01"}': "0+900x35" } },
+    [["VlotGatewayClientsSlow", {}]],
+  ],
+  [
+    "a gateway refuses connections",
+    { a1: { vlot_gateways_rejected_connections_total: "0+1x35" } },
+    [["VlotGatewayRefusesClients", {}]],
   ],
   [
     "a certificate expires",

@@ -1,29 +1,27 @@
 // One user's view of the cluster. The nodes are polled only while a page is open, all pages of a session share one poll, and
 // slowly changing data are polled less often.
 
-import { textOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import { headlineOf, shardSummaries } from "../../health/summaries.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { ActivityPoller, answerMsMax, missingText } from "../../health/activity-poller.ts";
 import { archiveLines, archiveSummary } from "../../health/archive-view.ts";
 import { question } from "../../health/cluster-poller.ts";
 import { type GatewayView, gatewayViews, linkProblemOf } from "../../health/gateway-view.ts";
-import { type Moment, momentsIn } from "../../health/history.ts";
-import { InfoSections } from "../../health/info-fields.ts";
+import { gatewayMomentsIn, momentsIn } from "../../health/history.ts";
+import { type InfoFields, InfoSections } from "../../health/info-fields.ts";
+import type { NodeView } from "../../health/node-view.ts";
 import { ShardsPoller, type WholeView } from "../../health/shards-poller.ts";
-import type { ConsoleView, Rights, ShownGateway, SlowCommand } from "./console-view.ts";
+import type { ConsoleView, History, Rights, ShownActivity, ShownGateway } from "./console-view.ts";
 import type { NodeCalls, Unreachable } from "./node-calls.ts";
 import { tierLines } from "../../health/tier-view.ts";
 
 /** A request within this time of the last poll gets that poll's result. */
 const freshMs = 900;
-/** The interval between two polls of options and slow commands. */
+/** The interval between two polls of options. */
 const slowlyMs = 10_000;
-/** Of each node. */
-const slowCommandsMax = 50;
-const shownBytesMax = 300;
 
 export interface ConsolePollerOptions {
   readonly clock: Clock;
@@ -33,15 +31,6 @@ export interface ConsolePollerOptions {
 }
 
 const historyQuestion = ["INFO", "workload_history"];
-
-const ownQuestions: ReadonlySet<string> = new Set([
-  historyQuestion.join(" "),
-  question.join(" "),
-  "CONFIG GET *",
-  "CLUSTER SHARDS",
-  "CLUSTER GETSLOTMIGRATIONS",
-  `SLOWLOG GET ${slowCommandsMax}`,
-]);
 
 /** For a user without permission to ask a node for its state. */
 const nothingSeen = {
@@ -59,7 +48,6 @@ const nothingSeen = {
   gateways: [],
   findings: [],
   elections: [],
-  slowCommands: null,
 } as const satisfies Partial<ConsoleView>;
 
 interface Remembered {
@@ -71,6 +59,7 @@ export class ConsolePoller {
   readonly #options: ConsolePollerOptions;
   #watch: ShardsPoller;
   #watchStart: string;
+  readonly #activity: ActivityPoller;
   #last: { readonly atMs: number; readonly view: Promise<WholeView> } | null = null;
   /** Answers to questions that are asked now and then, by address and question. */
   readonly #remembered = new Map<string, Remembered>();
@@ -79,6 +68,11 @@ export class ConsolePoller {
     this.#options = options;
     this.#watchStart = formatAddress(options.calls.here);
     this.#watch = this.#newWatch();
+    const { calls, clock } = options;
+    this.#activity = new ActivityPoller({
+      clock,
+      ask: (address, args) => calls.ask(address, args, { timeoutMs: answerMsMax }),
+    });
   }
 
   /** Of the shard with this number, or else of this node's. Never fails: what cannot be seen is missing, or says why. */
@@ -96,7 +90,6 @@ export class ConsolePoller {
       shards.length > 1 && shards[wantedNumber - 1] !== undefined ? wantedNumber : ownShardNumber;
     const { nodes, elections } = shards[shardNumber - 1] ?? cluster;
     const { findings } = cluster;
-    const answering = nodes.filter(({ problem }) => problem === null).map(({ address }) => address);
     return {
       ...who,
       atMs,
@@ -111,20 +104,38 @@ export class ConsolePoller {
       gateways: gatewayViews(cluster.nodes).map(shownGateway),
       findings,
       elections,
-      slowCommands: await this.#slowCommands(answering),
       may,
     };
   }
 
-  /** The last hour of the same shard, as far as its nodes answer and have run. */
-  async history(shardNumber: number): Promise<readonly Moment[]> {
-    const { nodes } = await this.poll(shardNumber);
+  /** The last hour of the same shard and of all gateways, as far as the nodes answer and have run. */
+  async history(shardNumber: number): Promise<History> {
+    const { nodes, gateways } = await this.poll(shardNumber);
+    const all = gateways.length === 0 ? [] : await this.#allNodes();
+    const moments = momentsIn(await this.#historiesOf(nodes));
+    return { moments, gatewayMoments: gatewayMomentsIn(await this.#historiesOf(all)) };
+  }
+
+  /** Of all shards. It takes a second. */
+  async activity(): Promise<ShownActivity> {
+    const view = await this.#activity.poll(await this.#allNodes());
+    return { ...view, note: missingText(view) };
+  }
+
+  async #allNodes(): Promise<readonly NodeView[]> {
+    const { calls, rights } = this.#options;
+    if (!rights().look) return [];
+    // The page's last poll is recent enough.
+    return (await (this.#last?.view ?? this.#whole(formatAddress(calls.here)))).cluster.nodes;
+  }
+
+  async #historiesOf(nodes: readonly NodeView[]): Promise<readonly InfoFields[]> {
     const addresses = nodes.flatMap(
       ({ address, problem }) => (problem === null && parseAddress(address, null)) || [],
     );
     const replies = await Promise.all(addresses.map((address) => this.#askSlowly(address, historyQuestion)));
     const texts = replies.map((reply) => (reply.kind === "bulk" ? reply.text : ""));
-    return momentsIn(texts.map((text) => new InfoSections(text).section("workload_history")));
+    return texts.map((text) => new InfoSections(text).section("workload_history"));
   }
 
   #whole(here: string): Promise<WholeView> {
@@ -162,58 +173,9 @@ export class ConsolePoller {
     if (reply.kind !== "unreachable") this.#remembered.set(name, { atMs: nowMs, reply });
     return reply;
   }
-
-  /** Null when the user may not know them. */
-  async #slowCommands(nodes: readonly string[]): Promise<readonly SlowCommand[] | null> {
-    const logs = await Promise.all(
-      nodes.map(async (node) => {
-        const address = parseAddress(node, null);
-        if (address === null) return null;
-        const reply = await this.#askSlowly(address, ["SLOWLOG", "GET", String(slowCommandsMax)]);
-        return reply.kind === "array" ? reply.items.flatMap((item) => slowCommandIn(item, node)) : null;
-      }),
-    );
-    const known = logs.filter((log) => log !== null);
-    if (known.length === 0) return null;
-    return known
-      .flat()
-      .sort((a, b) => b.atSeconds - a.atSeconds)
-      .slice(0, slowCommandsMax);
-  }
 }
 
 function shownGateway(gateway: GatewayView): ShownGateway {
-  const { id, address, version, clients, connectedSeconds } = gateway;
-  return { id, address, version, clients, connectedSeconds, problem: linkProblemOf(gateway) };
-}
-
-function slowCommandIn(item: ReplyValue, node: string): SlowCommand[] {
-  if (item.kind !== "array") return [];
-  const [, at, micros, args, address, name] = item.items;
-  if (at?.kind !== "integer" || micros?.kind !== "integer" || args?.kind !== "array") return [];
-  const words = args.items.map((word) => (word.kind === "bulk" ? word.text : ""));
-  if (isOwnPoll(words)) return [];
-  const command = textOf(words.join(" ").slice(0, shownBytesMax));
-  const client = stringIn(name) || stringIn(address);
-  return [
-    {
-      atSeconds: Number(at.value),
-      ms: Number(micros.value) / 1000,
-      command,
-      node,
-      client: textOf(client),
-    },
-  ];
-}
-
-/**
- * Whether the command is a poll of the console, or a login. On a busy machine these are slow too, and would hide the cause in the slow log.
- */
-function isOwnPoll(words: readonly string[]): boolean {
-  const [command = ""] = words;
-  return ["AUTH", "RAFT.PEER"].includes(command) || ownQuestions.has(words.join(" "));
-}
-
-function stringIn(value: ReplyValue | undefined): string {
-  return value?.kind === "bulk" ? value.text : "";
+  const { id, address, version, clients, connectedSeconds, load } = gateway;
+  return { id, address, version, clients, connectedSeconds, load, problem: linkProblemOf(gateway) };
 }

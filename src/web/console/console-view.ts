@@ -1,8 +1,10 @@
 // What the page in the browser gets to show; the page and the server share these records, and nothing else.
 
+import type { ActivityView } from "../../health/activity-poller.ts";
 import type { Election } from "../../health/cluster-poller.ts";
 import type { Finding } from "../../health/finding.ts";
 import type { GatewayView } from "../../health/gateway-view.ts";
+import type { GatewayMoment, Moment } from "../../health/history.ts";
 import type { NodeView } from "../../health/node-view.ts";
 import type { Headline, ShardSummary } from "../../health/summaries.ts";
 
@@ -32,15 +34,13 @@ export interface ConsoleView {
   readonly findings: readonly Finding[];
   /** The newest first. */
   readonly elections: readonly Election[];
-  /** The newest first; null when the user may not know them. */
-  readonly slowCommands: readonly SlowCommand[] | null;
   readonly may: Rights;
 }
 
 /** A row of the list of gateways. */
 export interface ShownGateway extends Pick<
   GatewayView,
-  "id" | "address" | "version" | "clients" | "connectedSeconds"
+  "id" | "address" | "version" | "clients" | "connectedSeconds" | "load"
 > {
   /** What is wrong with its links to the leaders; "" if nothing is. */
   readonly problem: string;
@@ -56,15 +56,15 @@ export interface Rights {
   readonly seeKeys: boolean;
 }
 
-export interface SlowCommand {
-  readonly atSeconds: number;
-  readonly ms: number;
-  /** With its arguments, as far as they are kept. */
-  readonly command: string;
-  /** The address of the node that has run it. */
-  readonly node: string;
-  /** Name or address. */
-  readonly client: string;
+/** The points of the charts, oldest first. */
+export interface History {
+  readonly moments: readonly Moment[];
+  readonly gatewayMoments: readonly GatewayMoment[];
+}
+
+export interface ShownActivity extends ActivityView {
+  /** A sentence on what is missing; "" if nothing is. */
+  readonly note: string;
 }
 
 export interface LargestKeys {

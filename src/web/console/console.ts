@@ -70,6 +70,7 @@ export class Console {
       },
       "/console/look": (post) => this.#forVisitor(post, ({ poller }) => poller.poll(shardIn(post))),
       "/console/history": (post) => this.#forVisitor(post, ({ poller }) => poller.history(shardIn(post))),
+      "/console/activity": (post) => this.#forVisitor(post, ({ poller }) => poller.activity()),
       "/console/keys": (post) => this.#forVisitor(post, async (visitor) => this.#keysFor(visitor)),
       "/console/act": (post) => this.#forVisitor(post, (visitor) => this.#act(visitor, post)),
       "/console/backup": (post) => this.#forVisitor(post, (visitor) => this.#backUp(visitor, post)),

@@ -6,6 +6,7 @@ import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { ServerPort } from "../../engine/ports/server-port.ts";
 import type { StatusSource } from "../../node/status/status.ts";
 import { InfoSections } from "../../health/info-fields.ts";
+import { addGatewayClientMetrics } from "./gateway-client-metrics.ts";
 import { MetricText } from "./metric-text.ts";
 import { addRaftMetrics } from "./raft-metrics.ts";
 import { addClusterMetrics, addRedisMetrics, addSlowCommands } from "./redis-metrics.ts";
@@ -48,7 +49,7 @@ export class MetricsPage {
 
 function textOf({ clock, server, status, certificateExpiresInSeconds }: MetricSources): string {
   const text = new MetricText();
-  const info = new InfoSections(server.info(["everything", "archive"]));
+  const info = new InfoSections(server.info(["everything", "archive", "gateways", "gateway_clients"]));
   addRedisMetrics(text, info);
   addSlowCommands(text, server.slowLog);
   addRaftMetrics(text, status.raftStatus(), Math.floor(clock.wallMs() / 1000));
@@ -56,6 +57,7 @@ function textOf({ clock, server, status, certificateExpiresInSeconds }: MetricSo
   addArchiveMetrics(text, info.section("Archive"));
   addTierMetrics(text, info.section("Tier"));
   addCrossShardMetrics(text, info.section("Crossshard"));
+  addGatewayClientMetrics(text, info);
   addCertificateMetric(text, certificateExpiresInSeconds());
   return text.text;
 }

@@ -225,20 +225,23 @@ function addPercentiles(text: MetricText, info: InfoSections, commands: readonly
 }
 
 /** A field of INFO whose value has parts, such as `keys=1,expires=0`. */
-interface Line {
+export interface Line {
   readonly labels: Readonly<Record<string, string>>;
   readonly parts: ReadonlyMap<string, string>;
 }
 
-/** The name of each field, without `prefix`, becomes the value of `label`. */
-function linesOf(info: InfoSections, section: string, label: string, prefix: string): Line[] {
-  return [...info.section(section)].map(([field, value]) => ({
-    labels: { [label]: field.slice(prefix.length) },
-    parts: partsOf(value),
-  }));
+/** The name of each field that begins with `prefix`, without that, becomes the value of `label`. */
+export function linesOf(info: InfoSections, section: string, label: string, prefix: string): Line[] {
+  return [...info.section(section)]
+    .filter(([field]) => field.startsWith(prefix))
+    .map(([field, value]) => ({
+      labels: { [label]: field.slice(prefix.length) },
+      parts: partsOf(value),
+    }));
 }
 
-function part(name: string, divisor = 1): (line: Line) => number {
+/** Reads one part of a line as a number. */
+export function part(name: string, divisor = 1): (line: Line) => number {
   return ({ parts }) => Number(parts.get(name)) / divisor;
 }
 

@@ -43,7 +43,10 @@ scenario("somebody who looks at the console takes less than a hundredth of a cor
   let most = 1;
   // A slow machine takes longer to compile the program.
   for (let watch = 0; watch < watchesMax && most >= coreShareMax; watch++) {
-    const seen = await sharesWhile(() => Promise.all([ask("look", token), ask("keys", token)]));
+    let looks = 0;
+    const seen = await sharesWhile(() =>
+      Promise.all([ask("look", token), ask("keys", token), looks++ % 2 === 0 && ask("activity", token)]),
+    );
     const unseen = await sharesWhile(() => Promise.resolve());
     most = Math.max(...seen.map((share, at) => share - (unseen[at] ?? 0)));
   }

@@ -6,6 +6,7 @@ import { freePorts } from "../../support/free-ports.ts";
 import { isReady, launchGateway } from "../../support/gateway-process.ts";
 import { releasedCommits } from "../../support/history.ts";
 import { long } from "../../support/long-tests.ts";
+import { runVlot } from "../../support/run-vlot.ts";
 import { until } from "../../support/until.ts";
 import { scenarioFrom } from "../../support/upgrade-scenario.ts";
 import { untilRisen, upgrade } from "../../support/upgrade-steps.ts";
@@ -51,6 +52,8 @@ long(scenarioFrom(releasedCommits.level18))(
 
     const countThroughBoth = () => Promise.all(clients.map((client, at) => count(client, `counter:${at}`)));
     await countThroughBoth();
+    const before = await runVlot(place, ["top", nodes[0].address, "--count", "1"]);
+    expect(before.output).toMatch(/3 of 3 nodes answer[^]*\nGATEWAY /);
     for (const node of nodes) {
       await Promise.all([countThroughBoth(), upgrade(node)]);
       await until("its leadership", async () => {
@@ -61,5 +64,12 @@ long(scenarioFrom(releasedCommits.level18))(
     }
     await untilRisen(nodes);
     await countThroughBoth();
+
+    // Only the newer gateway reports its clients.
+    const [older, newer] = gateways.map(({ port }) => `127.0.0.1:${port}`);
+    const { output } = await runVlot(place, ["top", nodes[0].address, "--count", "1"]);
+    expect(output).toMatch(new RegExp(`\n${older} +- +- +1 `));
+    expect(output).toMatch(new RegExp(`\n${newer} +\\d+ +0 +1 `));
+    expect(output).toContain(`Without the keys and clients of ${older}:`);
   },
 );

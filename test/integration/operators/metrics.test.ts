@@ -45,6 +45,9 @@ scenario("metrics and health say who leads, before and after the leader is kille
   asked.delete("vlot_tier_corrupt_keys");
   // Only a cluster of several shards has it; ../cross-shard/transactions.test.ts reads it there.
   asked.delete("vlot_cross_shard_oldest_seconds");
+  // These need a gateway; gateway-clients.test.ts reads them.
+  for (const name of asked)
+    if (/^vlot_gateways_(each|errors|commands_duration)/.test(name)) asked.delete(name);
   for (const name of asked) expect(text + theirs).toContain(`\n${name}`);
 
   const doctor = (at: VlotProcess): Promise<RunResult> => runVlot(place, ["doctor", at.address]);

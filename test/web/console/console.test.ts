@@ -50,7 +50,8 @@ test("a user sees and does what ACL allows, until it is gone", async () => {
   const { token } = await page.logIn("Zoë", "pässword");
   const view = await lookAs(token);
   expect(view.user).toBe("Zoë");
-  expect(view.slowCommands).toBeNull();
+  const activity = await (await page.post("activity", token)).json();
+  expect(activity).toMatchObject({ slowCommands: null, keys: null, clients: null });
   expect(view.may).toEqual({
     ...{ look: true, handOver: true, addNodes: false, removeNodes: false, backup: false, seeKeys: false },
   });

@@ -1,7 +1,8 @@
-// What a shard has done in the last hour, as three charts: first what its nodes have recorded, then each poll of the page.
+// What a shard and the gateways have done in the last hour, as three charts each: first what the nodes have recorded,
+// then each poll of the page.
 
-import type { Moment } from "../../../health/history.ts";
-import type { ConsoleView } from "../console-view.ts";
+import type { GatewayMoment, Moment } from "../../../health/history.ts";
+import type { ConsoleView, History } from "../console-view.ts";
 import { h, type Piece } from "./dom.ts";
 import { countText, msText } from "./words.ts";
 
@@ -14,7 +15,7 @@ const height = 48;
 export const gapMs = 25_000;
 
 /** Of all nodes together; the disk is that of the leader, which every write waits for. */
-export function momentOf({ atMs, nodes }: ConsoleView): Moment {
+function momentOf({ atMs, nodes }: ConsoleView): Moment {
   const leader = nodes.find(({ role }) => role === "leader");
   const rates = nodes.flatMap(({ commandsPerSecond }) => commandsPerSecond ?? []);
   return {
@@ -25,26 +26,75 @@ export function momentOf({ atMs, nodes }: ConsoleView): Moment {
   };
 }
 
-/** The moments that are recent enough to be shown in the charts. */
-export function recent(moments: readonly Moment[], nowMs: number): readonly Moment[] {
-  return moments.filter(({ atMs }) => atMs > nowMs - spanMsMax && atMs <= nowMs);
+/** The mean latency is weighted by the gateways' commands. */
+function gatewayMomentOf({ atMs, gateways }: ConsoleView): GatewayMoment {
+  const loads = gateways.flatMap(({ load }) => load ?? []);
+  const sum = (of: (load: (typeof loads)[number]) => number): number =>
+    loads.reduce((total, load) => total + of(load), 0);
+  const weightOf = (load: (typeof loads)[number]): number =>
+    load.latencyMs === null ? 0 : Math.max(load.commandsPerSecond, load.errorsPerSecond, 0.1);
+  return {
+    atMs,
+    commandsPerSecond: sum((load) => load.commandsPerSecond),
+    errorsPerSecond: sum((load) => load.errorsPerSecond),
+    latencyMs:
+      sum(weightOf) === 0 ? null : sum((load) => weightOf(load) * (load.latencyMs ?? 0)) / sum(weightOf),
+  };
 }
 
-type Chart = readonly [
+/** Adds a poll, and drops the moments that are too old to be shown. */
+export function withPoll({ gatewayMoments, moments }: History, view: ConsoleView): History {
+  const isRecent = ({ atMs }: Timed): boolean => atMs > view.atMs - spanMsMax && atMs <= view.atMs;
+  return {
+    moments: [...moments, momentOf(view)].filter(isRecent),
+    gatewayMoments: [...gatewayMoments, gatewayMomentOf(view)].filter(isRecent),
+  };
+}
+
+type Timed = Pick<Moment, "atMs">;
+
+type Chart<Point> = readonly [
   title: string,
   note: string,
-  of: (moment: Moment) => number | null,
+  of: (moment: Point) => number | null,
   text: (value: number) => string,
 ];
 
-const charts: readonly Chart[] = [
-  ["Commands per second", "all nodes", ({ commandsPerSecond }) => commandsPerSecond, countText],
+const nodeCharts: readonly Chart<Moment>[] = [
+  [
+    "Commands per second",
+    "clients of the nodes themselves",
+    ({ commandsPerSecond }) => commandsPerSecond,
+    countText,
+  ],
   ["Command execution time", "on the leader", ({ commandMs }) => commandMs, msText],
   ["Disk sync", "on the leader; each write waits for a sync", ({ syncMs }) => syncMs, msText],
 ];
 
-/** The three charts, ending at the last of `moments`. */
-export function chartsView(moments: readonly Moment[]): Piece {
+const gatewayCharts: readonly Chart<GatewayMoment>[] = [
+  ["Gateway commands per second", "all gateways", ({ commandsPerSecond }) => commandsPerSecond, countText],
+  ["Gateway errors per second", "all gateways", ({ errorsPerSecond }) => errorsPerSecond, countText],
+  ["Gateway latency", "on average, as the clients see it", ({ latencyMs }) => latencyMs, msText],
+];
+
+/** The charts of the gateways come first, if any gateway reports its clients or has done so. */
+export function chartsView(
+  { gatewayMoments, moments }: History,
+  { gateways }: Pick<ConsoleView, "gateways">,
+): Piece {
+  const hasGateways =
+    gateways.some(({ load }) => load !== null) ||
+    gatewayMoments.some(({ commandsPerSecond }) => commandsPerSecond > 0);
+  return h(
+    "div",
+    null,
+    hasGateways && chartRow(gatewayCharts, gatewayMoments),
+    chartRow(nodeCharts, moments),
+  );
+}
+
+/** Three charts, ending at the last of `moments`. */
+function chartRow<Point extends Timed>(charts: readonly Chart<Point>[], moments: readonly Point[]): Piece {
   const knownMs = (moments.at(-1)?.atMs ?? 0) - (moments[0]?.atMs ?? 0);
   const minutes = spansInMinutes.find((span) => span * 60_000 >= knownMs) ?? 60;
   return h(
@@ -92,9 +142,9 @@ function roundedUp(value: number): number {
   return ([1, 2, 5].find((factor) => factor * power >= value) ?? 10) * power;
 }
 
-function lineThrough(
-  moments: readonly Moment[],
-  of: (moment: Moment) => number | null,
+function lineThrough<Point extends Timed>(
+  moments: readonly Point[],
+  of: (moment: Point) => number | null,
   most: number,
   spanMs: number,
 ): string {

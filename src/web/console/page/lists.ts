@@ -1,30 +1,12 @@
-// The console's lists of slow commands, largest keys, past leaders and gateways.
+// The console's lists of largest keys, past leaders and gateways.
 
+import type { GatewayLoad } from "../../../health/gateway-view.ts";
 import type { ConsoleView, LargestKeys } from "../console-view.ts";
 import { h, type Piece } from "./dom.ts";
 import { agoText, countText, msText, sizeText, spanText } from "./words.ts";
 
-const slowShown = 8;
 const electionsShown = 6;
 const gatewaysShown = 20;
-
-/** The newest first. */
-export function slowCommandsView({ slowCommands, atMs }: ConsoleView): Piece | null {
-  if (slowCommands === null) return null;
-  return section("Slow commands", slowCommands.length === 0 ? "None since the nodes started." : "", [
-    ...slowCommands
-      .slice(0, slowShown)
-      .map(({ ms, command, atSeconds, node, client }) =>
-        h(
-          "li",
-          null,
-          h("span", { class: "amount" }, msText(ms)),
-          h("code", null, command),
-          h("small", null, `${agoText(atSeconds, atMs)} on ${node}, from ${client}`),
-        ),
-      ),
-  ]);
-}
 
 /** The list of the largest keys, with the progress of the scan. */
 export function largestKeysView({ keys, seen }: LargestKeys): Piece {
@@ -59,26 +41,38 @@ export function electionsView({ elections, atMs }: ConsoleView): Piece {
   ]);
 }
 
-/** Those with a problem first; null without gateways. */
+/** Those with a problem first, then those with errors; null without gateways. */
 export function gatewaysView({ gateways }: Pick<ConsoleView, "gateways">): Piece | null {
   if (gateways.length === 0) return null;
   const note = `${gatewaysShown} of ${countText(gateways.length)} are shown; vlot status lists all.`;
   const rows = gateways
-    .toSorted((a, b) => Number(b.problem !== "") - Number(a.problem !== ""))
+    .toSorted(
+      (a, b) =>
+        Number(b.problem !== "") - Number(a.problem !== "") ||
+        (b.load?.errorsPerSecond ?? 0) - (a.load?.errorsPerSecond ?? 0),
+    )
     .slice(0, gatewaysShown)
-    .map(({ id, address, version, clients, connectedSeconds, problem }) =>
+    .map(({ id, address, version, clients, connectedSeconds, problem, load }) =>
       h(
         "li",
         null,
         h("span", { class: "amount" }, `${countText(clients)} ${clients === 1 ? "client" : "clients"}`),
         h("span", null, problem === "" ? address : `${address}: ${problem}`),
+        load !== null && h("small", null, loadText(load)),
         h("small", null, `id ${id}, version ${version}, connected for ${spanText(connectedSeconds)}`),
       ),
     );
   return section("Gateways", gateways.length > gatewaysShown ? note : "", rows);
 }
 
-function section(title: string, note: string, rows: readonly Piece[]): Piece {
+function loadText({ commandsPerSecond, errorsPerSecond, latencyMs, p99Ms }: GatewayLoad): string {
+  const rates = `${countText(Math.ceil(commandsPerSecond))} commands/s, ${countText(Math.ceil(errorsPerSecond))} errors/s`;
+  if (latencyMs === null) return rates;
+  return `${rates}, latency ${msText(latencyMs)}, 99th percentile ${p99Ms === null ? "over 10 s" : `within ${msText(p99Ms)}`}`;
+}
+
+/** A list with its heading. `note` may be "". */
+export function section(title: string, note: string, rows: readonly Piece[]): Piece {
   return h(
     "section",
     { class: "list" },

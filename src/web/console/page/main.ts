@@ -1,10 +1,10 @@
 // The page: polls the cluster's state every two seconds while it is visible, and shows it.
 
-import type { Moment } from "../../../health/history.ts";
-import type { ConsoleView, LargestKeys } from "../console-view.ts";
-import { chartsView, gapMs, momentOf, recent } from "./charts.ts";
+import type { ConsoleView, History, LargestKeys, ShownActivity } from "../console-view.ts";
+import { busiestClientsView, busiestKeysView, slowCommandsView } from "./activity-lists.ts";
+import { chartsView, gapMs, withPoll } from "./charts.ts";
 import { type Child, h, show } from "./dom.ts";
-import { electionsView, gatewaysView, largestKeysView, slowCommandsView } from "./lists.ts";
+import { electionsView, gatewaysView, largestKeysView } from "./lists.ts";
 import { loginView } from "./login.ts";
 import { LoggedOut, NodeServer } from "./node-server.ts";
 import { hasLeader, nodeTable } from "./node-table.ts";
@@ -16,6 +16,9 @@ const pollIntervalMs = 2000;
 /** The intervals between polls for the largest keys: during the scan, and after it has completed. */
 const searchMs = 500;
 const searchedMs = 10_000;
+/** Between two samples of the activity, which make commands slower for their second. */
+const activityMs = 3000;
+const noHistory: History = { moments: [], gatewayMoments: [] };
 
 class ConsolePage {
   readonly #server = new NodeServer();
@@ -24,7 +27,9 @@ class ConsolePage {
   #view: ConsoleView | null = null;
   #seenAtMs = 0;
   #isLost = false;
-  #moments: readonly Moment[] = [];
+  #history = noHistory;
+  #activity: ShownActivity | null = null;
+  #sampledAtMs = 0;
   #keys: LargestKeys | null = null;
   #searchedAtMs = 0;
   #login: { readonly problem: string; readonly isBusy: boolean } | null = null;
@@ -35,6 +40,7 @@ class ConsolePage {
     this.#dialog.addEventListener("close", () => this.#ask(null));
     void this.#keepPolling(pollIntervalMs, () => this.#poll());
     void this.#keepPolling(searchMs, () => this.#search());
+    void this.#keepPolling(searchMs, () => this.#sample());
   }
 
   /** Calls `poll` repeatedly, but only while the page is visible. */
@@ -52,15 +58,15 @@ class ConsolePage {
       if (this.#login !== null) return this.#show();
       const { shard } = this.#server;
       // A hidden tab does not poll, so the gap in its charts is filled from the nodes' history.
-      const hasGap = this.#moments.length === 0 || Date.now() - this.#seenAtMs > gapMs;
+      const hasGap = this.#history === noHistory || Date.now() - this.#seenAtMs > gapMs;
       const view = await this.#server.poll();
-      const moments = hasGap ? await this.#server.history() : this.#moments;
+      const history = hasGap ? await this.#server.history() : this.#history;
       // Another shard has been opened meanwhile.
       if (shard !== this.#server.shard) return;
       this.#view = view;
       this.#seenAtMs = Date.now();
       this.#isLost = false;
-      this.#moments = recent([...moments, momentOf(view)], view.atMs);
+      this.#history = withPoll(history, view);
     } catch (error) {
       // The session has expired, or the node has restarted.
       if (error instanceof LoggedOut) return this.#poll();
@@ -87,6 +93,18 @@ class ConsolePage {
     }
   }
 
+  async #sample(): Promise<void> {
+    if (this.#view === null || this.#isLost || this.#login !== null) return;
+    if (Date.now() - this.#sampledAtMs < activityMs) return;
+    // The next poll finds out what is wrong.
+    const activity = await this.#server.activity().catch(() => null);
+    this.#sampledAtMs = Date.now();
+    // The user may have logged out meanwhile.
+    if (this.#login !== null) return;
+    this.#activity = activity;
+    this.#show();
+  }
+
   // ── What people do ──────────────────────────────────────────────────────────────────────────────────────────────
 
   async #logIn(login: { readonly user: string; readonly password: string }): Promise<void> {
@@ -105,13 +123,14 @@ class ConsolePage {
     await this.#server.logOut();
     this.#view = null;
     this.#keys = null;
-    this.#moments = [];
+    this.#activity = null;
+    this.#history = noHistory;
     await this.#poll();
   }
 
   #open(shard: number): void {
     this.#server.shard = shard;
-    this.#moments = [];
+    this.#history = noHistory;
     void this.#poll();
   }
 
@@ -178,6 +197,7 @@ class ConsolePage {
     if (view === null)
       return [h("p", { class: "note" }, this.#isLost ? "The node does not answer." : "Loading…")];
     const { addNodes, backup } = view.may;
+    const activity = this.#activity;
     const canChange = hasLeader(view);
     const button = (text: string, kind: "add" | "backup"): Child =>
       h("button", { type: "button", click: () => this.#ask({ kind }) }, text);
@@ -211,10 +231,21 @@ class ConsolePage {
           ]),
           view.nodes.length > 0 && nodeTable({ view, change: (node) => this.#ask({ kind: "change", node }) }),
         ),
-        chartsView(this.#moments),
+        chartsView(this.#history, view),
         h("div", { class: "lists" }, [
-          h("div", null, gatewaysView(view), slowCommandsView(view), electionsView(view)),
-          h("div", null, this.#keys === null || !hasKeysHere(view) ? null : largestKeysView(this.#keys)),
+          h(
+            "div",
+            null,
+            gatewaysView(view),
+            activity && slowCommandsView(activity, view.atMs),
+            electionsView(view),
+          ),
+          h(
+            "div",
+            null,
+            activity && [busiestKeysView(activity), busiestClientsView(activity)],
+            this.#keys === null || !hasKeysHere(view) ? null : largestKeysView(this.#keys),
+          ),
         ]),
       ]),
     ];

@@ -1,7 +1,6 @@
 // What the page asks of the node that it came from.
 
-import type { Moment } from "../../../health/history.ts";
-import type { ConsoleView, LargestKeys, Outcome, Welcome } from "../console-view.ts";
+import type { ConsoleView, History, LargestKeys, Outcome, ShownActivity, Welcome } from "../console-view.ts";
 
 /** The session is over. */
 export class LoggedOut extends Error {
@@ -40,8 +39,12 @@ export class NodeServer {
     return this.#ask("look", {});
   }
 
-  history(): Promise<readonly Moment[]> {
+  history(): Promise<History> {
     return this.#ask("history", {});
+  }
+
+  activity(): Promise<ShownActivity> {
+    return this.#ask("activity", {});
   }
 
   keys(): Promise<LargestKeys> {

@@ -155,7 +155,11 @@ export function deleteElements<Value extends Collection & { delete(name: ByteStr
   if (entry === null) return;
   let count = 0;
   if (entry !== undefined) {
-    for (let at = 2; at < args.length; at++) if (entry.value.delete(args[at] ?? "")) count += 1;
+    for (let at = 2; at < args.length; at++) {
+      if (!entry.value.delete(args[at] ?? "")) continue;
+      count += 1;
+      if (entry.value.type === "hash") context.db.details.fieldChanged(args[at]!);
+    }
     if (count > 0) context.db.changed(entry);
   }
   context.reply.integer(count);

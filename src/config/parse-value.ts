@@ -189,13 +189,13 @@ function parsePercentiles(text: string): Parsed {
 
 /** What `A` stands for, in the order in which CONFIG GET shows classes. */
 const allEventClasses = "g$lshzxetd";
-const otherEventClasses = "nKEm";
+const otherEventClasses = "nocKEmSTIV";
 
 function parseEventClasses(text: string): Parsed {
   const classes = new Set(text.replaceAll("A", allEventClasses));
   for (const letter of classes) {
     if (!`${allEventClasses}${otherEventClasses}`.includes(letter))
-      return { error: "Invalid event class character. Use 'Ag$lshzxeKEtmdn'." };
+      return { error: "Invalid event class character. Use 'Ag$lshzxeKEtmdnocSTIV'." };
   }
   const shown = (letters: string): string =>
     Array.from(letters)

@@ -382,7 +382,7 @@ export const redisOptions = [
       name: "notify-keyspace-events",
       type: "event-classes",
       scope: "cluster",
-      help: "Keyspace notifications that each node publishes to its subscribers, in Redis' flags: K for keyspace channels, E for keyevent channels, and the event classes g$lshzxetd (A for all of these), n and m. Empty: none. Notifications add a cost to every write.",
+      help: "Keyspace notifications that each node publishes to its subscribers, in Redis' flags: K for keyspace channels, E for keyevent channels, S, T, I and V for the channels that name the fields of hashes, and the event classes g$lshzxetd (A for all of these), n, m, o and c. Empty: none. Notifications add a cost to every write.",
     },
     {
       name: "tracking-table-max-keys",

@@ -42,6 +42,17 @@ export function eventsOf(
   }
 }
 
+/** The same for a value that `command` has overwritten. The commands of Redis' modules report no overwrites. */
+export function eventsOfOverwrite(
+  hasOtherType: boolean,
+  command: ChangingCommand | null,
+  sink: EventSink,
+): void {
+  if (classOfGroup[command?.group ?? "generic"] === "d") return;
+  sink("o", "overwritten");
+  if (hasOtherType) sink("c", "type_changed");
+}
+
 function ownEvent(name: string | undefined, command: ChangingCommand | null, sink: EventSink): void {
   const event = name ?? command?.event ?? command?.name;
   if (event === undefined || event === "") return;

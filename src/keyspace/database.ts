@@ -18,6 +18,7 @@ import { KeyStore } from "./table/key-store.ts";
 import { restoreKeys } from "./table/restore-keys.ts";
 import type { KeyspaceCounters } from "./keyspace-counters.ts";
 import { SlotIndex } from "./table/slot-index.ts";
+import type { ObservedDetails } from "./observed-details.ts";
 import type { ChangeDetails, Timeline } from "./timeline.ts";
 import type { StoredString } from "../values/string/string-value.ts";
 import { type NewValue, valueType } from "../values/value.ts";
@@ -166,6 +167,7 @@ export class Database {
     if (stored !== 0) {
       const entry = keys.entryFor(stored, key);
       if (!this.#isExpired(stored)) {
+        if (!isAnew) this.details.overwrites(this, key, valueType(value));
         this.#reset(entry, value, isAnew ? this.#creation(value, event) : event);
         return entry;
       }
@@ -195,6 +197,7 @@ export class Database {
     }
     if (!isPlain || this.#keys.hasExpiry(row) || this.#keys.hashExpiries.size > 0)
       return this.set(key, value).packText();
+    if (this.#timeline.observer !== null) this.details.overwrites(this, key, "string");
     this.#keys.labels.remove(row);
     records.replacePacked(row, value);
     rows.setAccessedMs(row, accessMs);
@@ -249,6 +252,11 @@ export class Database {
   /** Tells clients and feeds of an event that goes with a change and is none of its own. Changes nothing. */
   notice(key: ByteString, event: string): void {
     this.#timeline.announceNotice(this.index, key, event);
+  }
+
+  /** The same for all databases of a keyspace. */
+  get details(): ObservedDetails {
+    return this.#timeline.details;
   }
 
   /** Removes `key`; false when there was none, or only one whose deadline had come. */

@@ -26,12 +26,24 @@ export interface KeyspaceObserver extends ChangeSubscriber {
   stateReplaced?(): void;
   /** A command has asked what a key holds that there is not. */
   keyMissed(dbIndex: number, key: string): void;
+  /** Null while it wants no details. */
+  readonly details?: DetailObserver | null;
+}
+
+/** What only keyspace notifications tell of a change (observed-details.ts). */
+export interface DetailObserver {
+  /** The next change replaces the whole value of its key. */
+  overwriteBegins(hasOtherType: boolean): void;
+  /** The same after the change, for a command that reports the overwrite after its own events. */
+  keyOverwritten(dbIndex: number, key: string, hasOtherType: boolean): void;
+  /** The next change of a hash concerns this field. */
+  fieldChanged(field: string): void;
 }
 
 // Stands in for a keyspace's observer during a savepoint, so that clients are notified only of changes that are not rolled back.
 
 /** Passes each call on when the savepoint is released. */
-export class DeferredObserver implements KeyspaceObserver {
+export class DeferredObserver implements KeyspaceObserver, DetailObserver {
   readonly #observer: KeyspaceObserver;
   readonly #savepoint: Savepoint;
   /** The last command that has begun, until something is deferred that depends on it. */
@@ -63,6 +75,22 @@ export class DeferredObserver implements KeyspaceObserver {
 
   keyMissed(dbIndex: number, key: string): void {
     this.#defer(() => this.#observer.keyMissed(dbIndex, key));
+  }
+
+  get details(): DetailObserver | null {
+    return this.#observer.details == null ? null : this;
+  }
+
+  overwriteBegins(hasOtherType: boolean): void {
+    this.#defer(() => this.#observer.details?.overwriteBegins(hasOtherType));
+  }
+
+  keyOverwritten(dbIndex: number, key: string, hasOtherType: boolean): void {
+    this.#defer(() => this.#observer.details?.keyOverwritten(dbIndex, key, hasOtherType));
+  }
+
+  fieldChanged(field: string): void {
+    this.#defer(() => this.#observer.details?.fieldChanged(field));
   }
 
   #defer(call: () => void): void {

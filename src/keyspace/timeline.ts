@@ -1,5 +1,6 @@
 // Where a keyspace stands in its history: one object shared by the keyspace and all its databases.
 
+import { ObservedDetails } from "./observed-details.ts";
 import { asString, type ByteString } from "../base/byte-range.ts";
 import { noPins, type Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
@@ -30,6 +31,7 @@ export type ChangeDetails =
 
 /** Every change of a key is announced through it. */
 export class Timeline {
+  readonly details: ObservedDetails = new ObservedDetails(this);
   /** The keyspace's clock: the stamp of the newest applied entry, milliseconds since 1970. */
   clockMs = 0;
   /** Deadlines up to this one have come: the clock, or 0 while another server says when keys end. */

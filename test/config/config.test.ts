@@ -181,12 +181,15 @@ test("notify-keyspace-events takes letters in any order and shows them in Redis'
     ["Kg", "gK"],
     ["KE$lshzxetdmn", "$lshzxetdnKEm"],
     ["gxzhsl$etdK", "AK"],
+    ["VITSmEKconh", "hnocKEmSTIV"],
     ["", ""],
   ] as const) {
     expect(config.set([name, text])).toBeNull();
     expect(config.text(name)).toBe(shown);
   }
-  expect(config.set([name, "KEq"])).toEndWith("- Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+  expect(config.set([name, "KEq"])).toEndWith(
+    "- Invalid event class character. Use 'Ag$lshzxeKEtmdnocSTIV'.",
+  );
 });
 
 test("getMatching() knows both styles of names", () => {

@@ -42,6 +42,7 @@ const hincrby = dataCommand({
     if (typeof sum === "bigint" && (sum < int64Min || sum > int64Max))
       return reply.error(errors.incrementOverflow);
     hash.setAt(position, fieldName, String(sum));
+    context.db.details.fieldChanged(fieldName);
     keepCollection(context, keyName, entry, hash);
     reply.integer(sum);
   }),
@@ -73,6 +74,7 @@ const hincrbyfloat = dataCommand({
     if (sum === null) return reply.error(errors.incrementNotFinite);
     const result = formatLongDouble(sum);
     hash.setAt(position, fieldName, result);
+    context.db.details.fieldChanged(fieldName);
     keepCollection(context, keyName, entry, hash);
     reply.bulk(result);
   },

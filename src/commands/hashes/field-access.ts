@@ -4,7 +4,6 @@ import { redis8Level } from "../../base/version.ts";
 import { fieldExpiriesBytes, fieldExpiryBytes } from "../../values/collections/data-size.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Reply } from "../../resp/reply.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readsAndChangesFields, setsExpiringFields } from "../costs/elements.ts";
@@ -54,7 +53,7 @@ const hgetex = dataCommand({
     const change =
       expiry === "none" ? null : expiry === "other" ? persisting : expiring(expiry, keyspace.dueMs);
     if (entry !== undefined && change?.event === "hexpire") announceFieldTtls(context, entry.value, fields);
-    const isChanged = answerAndChange(entry?.value, fields, change, reply);
+    const isChanged = answerAndChange(entry?.value, fields, change, context);
     if (entry === undefined || !isChanged) return;
     db.changed(entry, change?.event);
     if (!context.effects.isOn) return;
@@ -77,7 +76,7 @@ const hgetdel = dataCommand({
     if (entry === null) return;
     const fields = readFields(args, 2, errors.fieldCountNotPositive);
     if (typeof fields === "string") return context.reply.error(fields);
-    const isChanged = answerAndChange(entry?.value, fields, deleting, context.reply);
+    const isChanged = answerAndChange(entry?.value, fields, deleting, context);
     if (entry === undefined || !isChanged) return;
     context.db.changed(entry, deleting.event);
     if (context.effects.isOn) context.effects.add(context.dbIndex, ["HDEL", entry.key, ...fields]);
@@ -130,6 +129,7 @@ function setFields(context: DataContext, args: readonly string[]): void {
   for (let at = 0; at < pairs.length; at += 2) {
     const field = pairs[at] ?? "";
     if (!hash.set(field, pairs[at + 1] ?? "") && expiry === "none") hash.clearDeadline(field);
+    db.details.fieldChanged(field);
   }
   if (found !== undefined) db.changed(found);
   else db.set(name, hash);
@@ -139,7 +139,10 @@ function setFields(context: DataContext, args: readonly string[]): void {
   const entry = found ?? findCollection(context, name, HashValue);
   if (entry == null) return;
   const change = expiring(expiry, context.keyspace.dueMs);
-  for (let at = 0; at < pairs.length; at += 2) change.apply(entry.value, pairs[at] ?? "");
+  for (let at = 0; at < pairs.length; at += 2) {
+    change.apply(entry.value, pairs[at] ?? "");
+    db.details.fieldChanged(pairs[at] ?? "");
+  }
   db.changed(entry, change.event);
 }
 
@@ -158,7 +161,7 @@ function answerAndChange(
   hash: HashValue | undefined,
   fields: readonly string[],
   change: FieldChange | null,
-  reply: Reply,
+  { db, reply }: DataContext,
 ): boolean {
   let isChanged = false;
   reply.array(fields.length);
@@ -167,7 +170,9 @@ function answerAndChange(
     if (hash === undefined || position < 0) reply.nil();
     else {
       hash.writeValue(position, reply);
-      if (change?.apply(hash, field) === true) isChanged = true;
+      if (change?.apply(hash, field) !== true) continue;
+      isChanged = true;
+      db.details.fieldChanged(field);
     }
   }
   return isChanged;

@@ -119,6 +119,7 @@ function expireFields(context: DataContext, args: readonly string[], unit: Deadl
       continue;
     }
     changed.push(field);
+    db.details.fieldChanged(field);
     if (hasCome) entry.value.delete(field);
     else entry.value.setDeadline(field, deadlineMs);
     reply.integer(hasCome ? isDeleted : isSet);
@@ -137,7 +138,10 @@ function persistFields(context: DataContext, args: readonly string[]): void {
   context.reply.array(names.length);
   for (const field of names) {
     const old = entry === undefined ? noField : deadlineOfField(entry.value, field);
-    if (old > 0 && entry?.value.clearDeadline(field) === true) isChanged = true;
+    if (old > 0 && entry?.value.clearDeadline(field) === true) {
+      isChanged = true;
+      context.db.details.fieldChanged(field);
+    }
     context.reply.integer(old > 0 ? isSet : old);
   }
   if (entry !== undefined && isChanged) context.db.changed(entry);

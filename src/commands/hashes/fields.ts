@@ -64,6 +64,7 @@ const hsetnx = dataCommand({
     const isNew = hash.positionOf(args[2] ?? "") < 0;
     if (isNew) {
       hash.set(args[2] ?? "", args[3] ?? "");
+      context.db.details.fieldChanged(args[2]!);
       keepCollection(context, keyName, entry, hash);
     }
     context.reply.integer(isNew ? 1 : 0);
@@ -183,10 +184,12 @@ function setFields(context: DataContext, args: Arguments, commandName: string): 
   if (entry === null) return null;
   const hash = valueOrNew(context, entry, HashValue);
   hash.expect((args.length - 2) / 2);
+  const { details } = context.db;
   let added = 0;
   for (let at = 2; at < args.length; at += 2) {
     if (hash.set(args[at] ?? "", args[at + 1] ?? "")) added += 1;
     else if (hash.deadlines !== null) hash.clearDeadline(asString(args[at]!));
+    details.fieldChanged(args[at]!);
   }
   keepCollection(context, keyName, entry, hash);
   return added;

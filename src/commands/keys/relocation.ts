@@ -104,8 +104,10 @@ const copy = dataCommand({
     const source = entry.value;
     const value = source instanceof JsonValue ? source.copy(context.budget) : forkOf(source);
     if (!isString(value)) collectionTypes[value.type].links?.clear(value);
+    const oldType = db.details.oldTypeOf(options.target, name);
     store(options.target, name, value, entry);
     options.target.notice(name, "copy_to");
+    db.details.overwritten(options.target, name, oldType, entry.type);
     reply.integer(1);
   },
 });
@@ -163,10 +165,13 @@ function rename(context: DataContext, entry: KeyEntry, name: string): void {
 }
 
 function moveEntry(entry: KeyEntry, { from, to, name, event }: Relocation): void {
+  const { type } = entry;
+  const oldType = to.details.oldTypeOf(to, name);
   from.release(entry);
   store(to, name, entry.value, entry);
   from.remove(entry.key, `${event}_from`);
   to.notice(name, `${event}_to`);
+  to.details.overwritten(to, name, oldType, type);
 }
 
 /** Puts `value` under `name`, with the deadline and the encoding of `like`; the caller says what notifications call that. */

@@ -85,7 +85,10 @@ const restoreFacts: Declaration<DataCommand> = {
       db.remove(name);
       return reply.ok();
     }
+    const oldType = db.details.oldTypeOf(db, name);
     const entry = db.setAnew(name, value);
+    const isKept = deadlineMs === 0 || deadlineMs > context.keyspace.dueMs;
+    if (isKept) db.details.overwritten(db, name, oldType, entry.type);
     noteUse(entry, options, context);
     // With its deadline the key may be gone again.
     if (deadlineMs !== 0) db.setExpiry(entry, deadlineMs, "");

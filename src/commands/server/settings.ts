@@ -4,12 +4,14 @@
 //
 // A node without a cluster, or in a cluster with a build that is too old for this, keeps such an option locally like any other.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { sharedSettingsLevel } from "../../base/version.ts";
 import type { NameStyle, PlannedSet } from "../../config/config.ts";
 import { requiresToken } from "../../config/link-security.ts";
 import { findOption, type NamedRow } from "../../config/options.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import { type Command, dataCommand, type Forwarded } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { nodePasswordCommand, setDefaultPassword } from "./default-password.ts";
@@ -56,7 +58,8 @@ export function forwardedSet(context: LocalContext, given: readonly string[]): F
   if (!cluster.sharesSettings) return null;
   const planned = config.plan(given);
   if (typeof planned === "string" || planned.shared.length === 0) return null;
-  if (sharedPasswordOf(context, planned) !== undefined) return null;
+  if (sharedPasswordOf(context, planned) !== undefined || levelRefusalOf(context, planned) !== null)
+    return null;
   return {
     args: settingsArgs(planned.shared),
     answer(answered, encoded) {
@@ -90,6 +93,8 @@ export function runSet(
   const isForCluster = planned.shared.length > 0 || planned.textOf("requirepass") !== undefined;
   if (isForCluster && cluster.clusterId === "" && cluster.isLoading) return reply.error(errors.loading);
   const isShared = planned.shared.length > 0 && cluster.sharesSettings;
+  const refusal = isShared ? levelRefusalOf(context, planned) : null;
+  if (refusal !== null) return reply.error(refusal);
   const password = sharedPasswordOf(context, planned);
   if (!isShared && password === undefined) {
     config.set(given);
@@ -115,6 +120,14 @@ export function runSet(
     password: planned.textOf("cluster-password") ?? config.get("cluster-password"),
   };
   setDefaultPassword(cluster, { password, login: requiresToken(config) ? null : login }, setShared);
+}
+
+/** The error reply if some node may be too old to understand a value. */
+function levelRefusalOf({ cluster: { keyspace } }: LocalContext, planned: PlannedSet): string | null {
+  const [letter] = /[ocSTIV]/.exec(planned.textOf("notify-keyspace-events") ?? "") ?? [];
+  const level = keyspace === null ? 0 : levelOfAllShards(keyspace);
+  if (letter === undefined || rulesAt(level).notifiesOfDetails) return null;
+  return errorFor.levelTooLow(`notify-keyspace-events ${letter}`, 19, level);
 }
 
 /** The new password of the user `default`, if the CONFIG SET has one and this node is a member of a cluster. */

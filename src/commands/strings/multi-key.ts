@@ -144,6 +144,7 @@ function setAllWithOptions({ db, reply, nowMs }: DataContext, args: readonly str
     const value = storedString(args[at + 1] ?? "");
     const kept = expiry === "keepttl" ? db.find(name) : undefined;
     if (kept !== undefined) {
+      db.details.overwrites(db, name, "string");
       db.replaceValue(kept, value);
       kept.packText();
     } else if (deadlineMs === 0) db.put(name, value);

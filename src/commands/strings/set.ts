@@ -144,6 +144,7 @@ function setWithOptions(context: DataContext, args: Arguments): void {
   if (!isAllowed) return;
   const stored = storedArgument(args[2]!);
   if (expiry === "keepttl" && found !== undefined) {
+    db.details.overwrites(db, keyName, "string");
     db.replaceValue(found, stored);
     found.packText();
   } else {

@@ -78,7 +78,10 @@ export class AppliedChanges implements MessageSource {
       },
     });
     this.#shardChannels = new ShardChannels({ ...options, clients: () => clients.values(), subscriptions });
-    config.onChange("notify-keyspace-events", () => this.trackingChanged());
+    config.onChange("notify-keyspace-events", () => {
+      this.#keyWatch.classesChanged();
+      this.trackingChanged();
+    });
   }
 
   /** Queues a message for this node's subscribers, to be sent when the running command is done. Returns their number. */

@@ -3,10 +3,16 @@
 
 import type { PassedFrom } from "../../engine/requests/request.ts";
 import { type ChangeEvent, isAutomatic, isVisibleToClients } from "../../keyspace/change-events.ts";
-import type { ChangeSender, ChangingCommand, KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
+import type {
+  ChangeSender,
+  ChangingCommand,
+  DetailObserver,
+  KeyspaceObserver,
+} from "../../keyspace/keyspace-observer.ts";
 import type { ChangeBuffer } from "./change-buffer.ts";
-import { eventsOf } from "../../engine/key-events.ts";
+import { eventsOf, eventsOfOverwrite } from "../../engine/key-events.ts";
 import type { OwnWrite } from "./own-writes.ts";
+import { publishSubkeyEvent, subkeyChannels } from "./subkey-events.ts";
 import type { Tracking } from "./tracking.ts";
 
 export interface KeyWatchOptions {
@@ -20,7 +26,8 @@ export interface KeyWatchOptions {
   readonly buffer: Pick<ChangeBuffer, "add" | "interrupt" | "isRead">;
 }
 
-export class KeyWatch implements KeyspaceObserver {
+export class KeyWatch implements KeyspaceObserver, DetailObserver {
+  details: DetailObserver | null = null;
   readonly #options: KeyWatchOptions;
   /** The command that makes the changes, and whose it is. */
   #command: ChangingCommand | null = null;
@@ -30,9 +37,21 @@ export class KeyWatch implements KeyspaceObserver {
   #isFlushRecorded = false;
   #isFlushed = false;
   #isReplaced = false;
+  /** The fields that the next event of a hash concerns; null while no subkey notifications are published. */
+  #fields: string[] | null = null;
+  /** Of the next change. It is published with that, because readers on other shards skip what has an earlier revision. */
+  #overwrite: "none" | "same type" | "other type" = "none";
 
   constructor(options: KeyWatchOptions) {
     this.#options = options;
+    this.classesChanged();
+  }
+
+  /** To be called when notify-keyspace-events has changed. */
+  classesChanged(): void {
+    const classes = this.#options.eventClasses();
+    this.#fields = classes.has("h") && subkeyChannels.some((letter) => classes.has(letter)) ? [] : null;
+    this.details = this.#fields !== null || classes.has("o") || classes.has("c") ? this : null;
   }
 
   /** Whether anybody wants to know. */
@@ -41,6 +60,7 @@ export class KeyWatch implements KeyspaceObserver {
     return (
       classes.has("K") ||
       classes.has("E") ||
+      this.#fields !== null ||
       this.#options.tracking.clientCount > 0 ||
       this.#options.buffer.isRead
     );
@@ -49,6 +69,9 @@ export class KeyWatch implements KeyspaceObserver {
   commandBegins(command: ChangingCommand, reply: object | null, sender?: ChangeSender): void {
     this.#command = command;
     this.#isFlushRecorded = false;
+    // The last command may have failed before it announced its change.
+    if (this.#fields !== null) this.#fields.length = 0;
+    this.#overwrite = "none";
     if (reply === null) return;
     const { nodeId, tracking } = this.#options;
     const origin = sender?.origin ?? null;
@@ -68,15 +91,37 @@ export class KeyWatch implements KeyspaceObserver {
 
   keyChanged(changed: ChangeEvent): void {
     if (!isVisibleToClients(changed)) return;
-    const { change, dbIndex, event, key } = changed;
+    const { change, dbIndex, event, expiredField, key } = changed;
     const { buffer, tracking } = this.#options;
     // Keys expire and are evicted between commands too, which is nobody's doing.
     const isAsked = !isAutomatic(change, event);
     tracking.keyChanged(key, isAsked ? this.#write : null);
     if (buffer.isRead) buffer.add([key], true, isAsked ? this.#origin : null);
-    eventsOf(change, event, this.#command, (eventClass, name) =>
+    if (this.#overwrite !== "none") this.keyOverwritten(dbIndex, key, this.#overwrite === "other type");
+    this.#overwrite = "none";
+    eventsOf(change, event, this.#command, (eventClass, name) => {
+      this.#notify(eventClass, name, dbIndex, key);
+      if (eventClass !== "h" || this.#fields === null) return;
+      const fields = expiredField === null ? this.#fields.splice(0) : [expiredField];
+      const { eventClasses, publish } = this.#options;
+      publishSubkeyEvent({ dbIndex, key, event: name, fields }, eventClasses(), (channel, message) =>
+        publish(channel, message, true),
+      );
+    });
+  }
+
+  overwriteBegins(hasOtherType: boolean): void {
+    this.#overwrite = hasOtherType ? "other type" : "same type";
+  }
+
+  keyOverwritten(dbIndex: number, key: string, hasOtherType: boolean): void {
+    eventsOfOverwrite(hasOtherType, this.#command, (eventClass, name) =>
       this.#notify(eventClass, name, dbIndex, key),
     );
+  }
+
+  fieldChanged(field: string): void {
+    this.#fields?.push(field);
   }
 
   keyNoticed(notice: ChangeEvent): void {

@@ -30,8 +30,8 @@ export interface ShardChangesOptions {
   readonly readersChanged: () => void;
 }
 
-/** Begins the channel of every keyspace notification. */
-const eventPrefix = "__key";
+/** The channel of every keyspace notification begins with one of these. */
+const eventPrefixes = ["__key", "__subkey"];
 
 /** One for each node. */
 export class ShardChanges implements ChangesPort {
@@ -136,6 +136,8 @@ export class ShardChanges implements ChangesPort {
 
 /** Whether a keyspace notification can match a subscription. */
 export function mayMatchEvents(kind: SubscriptionKind, name: string): boolean {
-  const start = kind === "pattern" ? name.slice(0, eventPrefix.length).split(/[*?[\\]/, 1)[0]! : eventPrefix;
-  return kind !== "shard" && name.startsWith(start) && eventPrefix.startsWith(start);
+  return eventPrefixes.some((prefix) => {
+    const start = kind === "pattern" ? name.slice(0, prefix.length).split(/[*?[\\]/, 1)[0]! : prefix;
+    return kind !== "shard" && name.startsWith(start) && prefix.startsWith(start);
+  });
 }

@@ -115,6 +115,7 @@ export class Gathering {
     });
     this.#revision = keyspace.revision;
     effects.isForeign = this.isForeign;
+    keyspace.db(0).details.typeOfStub = this.stubs.typeOf;
   }
 
   /** Whether the key is one that `begin` has put here for another shard. */
@@ -208,7 +209,7 @@ export class Gathering {
         if (expireAtMs !== 0) keyspace.db(dbIndex).setExpiry(entry, expireAtMs);
       }
     });
-    effects.isForeign = null;
+    effects.isForeign = keyspace.db(0).details.typeOfStub = null;
   }
 
   /** The transaction is one command that writes one key, so its result can be measured afterwards. It is often far smaller than its sources. */

@@ -354,6 +354,73 @@ const ofRedis8: typeof commands = {
   ],
 };
 
+/** For the classes o, c, S, T, I and V. */
+const withDetails: typeof commands = {
+  "overwritten keys": [
+    ...[
+      "SET a 1",
+      "SET a 2",
+      "SET a 2 KEEPTTL",
+      "SET a 2 EX 100",
+      "SET a 2 GET",
+      "SET a 3 IFEQ 2",
+      "GETSET a 1",
+    ],
+    ...["SETEX a 100 1", "MSET a 1 a 2", "MSETEX 1 a 1 EX 100", "MSETEX 1 a 1 KEEPTTL", "INCR a", "INCREX a"],
+    ...[
+      "INCRBYFLOAT a 1",
+      "APPEND a 1",
+      "SETRANGE a 0 1",
+      "SETBIT a 1 1",
+      "BITOP NOT a a",
+      "PFADD p 1",
+      "PFMERGE p p",
+    ],
+    ...[
+      "SADD big 1 2 3 4 5 6 7 8 9 10",
+      "SPOP big 9",
+      "SADD s 1",
+      "ZADD z 1 a",
+      "GEOADD g 1 1 a",
+      "RPUSH n 1",
+    ],
+    ...[
+      ...[
+        "SET l 1",
+        "SET l 1 KEEPTTL",
+        "SET l 1 EX 100",
+        "MSET l 1",
+        "MSETEX 1 l 1 KEEPTTL",
+        "BITOP NOT l a",
+      ],
+      ...["BITOP NOT l none", "SORT n STORE l", "SUNIONSTORE l s", "SINTERSTORE l s", "SDIFFSTORE l s s"],
+      ...["ZUNIONSTORE l 1 z", "ZRANGESTORE l z 0 -1", "GEORADIUS g 1 1 1 km STORE l", "COPY a l REPLACE"],
+      ...["GEOSEARCHSTORE l g FROMLONLAT 1 1 BYRADIUS 1 km", `RESTORE l 0 ${payload} REPLACE`],
+      `RESTORE l 100000 ${payload} REPLACE`,
+      `EVAL "redis.call('SET', KEYS[1], 1)" 1 l`,
+    ].flatMap((line) => ["DEL l", "RPUSH l 1", line, line]),
+    ...["SET x 1", "SET y 1 EX 100", "RENAME y x", "RENAME x z", "RENAME z z", "RENAME z new", "MOVE new 1"],
+    ...["SET a 1", "COPY a new DB 1 REPLACE", "COPY s new DB 1 REPLACE"],
+  ],
+  "fields of hashes": [
+    ...[
+      "HSET h a 1 b 2 a 3",
+      'HSET "h\\nx" a 1',
+      'HSET h "x\\ny" 1 "" 2 "\\xff,|" 3',
+      "HSET h|x a 1",
+      "HDEL h n n x a",
+    ],
+    ...["HSET h a 1 b 2 c 3 d 4 e 5", "HEXPIRE h 100 FIELDS 4 b x b c", "HEXPIRE h 100 NX FIELDS 2 b d"],
+    ...["HPERSIST h FIELDS 4 b b e c", "HEXPIRE h 0 FIELDS 3 b b x", "HGETEX h EX 100 FIELDS 3 c c x"],
+    ...["HGETEX h PERSIST FIELDS 4 c c e x", "HGETEX h PXAT 1 FIELDS 3 c c x", "HGETDEL h FIELDS 3 d d x"],
+    ...["HSETEX h EX 100 FIELDS 3 a 1 a 2 b 1", "HSETEX h PXAT 1 FIELDS 3 a 1 a 2 q 1", "HINCRBY h e x"],
+    ...["SADD s a b", "SREM s a", "COPY h other", "RENAME h renamed", "DEL renamed"],
+    `EVAL "redis.call('HSET', KEYS[1], 'a', 1) redis.call('HDEL', KEYS[1], 'a', 'b')" 1 scripted`,
+  ],
+  "hashes of Redis 7.2": commands["hashes"]!,
+  "hashes of Redis 8.8": ofRedis8["hashes"]!,
+};
+
 const ofValkey: typeof commands = {
   "strings and positions": [
     "SET a 1",
@@ -385,12 +452,43 @@ withRedis(
 );
 
 withRedis("keyspace notifications", (redis) => compareEvents(redis, ofRedis8), { release: "redis-8.8" });
+withRedis(
+  "notifications of overwrites and subkeys",
+  (redis) => {
+    compareEvents(redis, withDetails, "KEAnocSTIV");
+    for (const classes of ["Sh", "Th", "Ih", "Vh", "STIVg", "Eo", "Kc", "oc"])
+      compareEvents(
+        redis,
+        { [`a hash with only ${classes}`]: ["HSET h a 1 b 2", "SET h 1", "SET h 2"] },
+        classes,
+      );
+
+    scenario("of a field that expires: those of redis-server", async (place) => {
+      const talks = await listeningTo(place, redis().socketPath, "ESTIVhg");
+      const [own, wanted] = await Promise.all(
+        talks.map(async (talk) => {
+          const heard = eventsIn(
+            (await talk.step("client", "HSETEX h PX 10 FIELDS 1 a 1"))["listener"] ?? "",
+          );
+          await until("the expiry", async () => {
+            heard.push(...eventsIn((await talk.step("client", "PING"))["listener"] ?? ""));
+            return heard.includes("E del 0:h");
+          });
+          return heard;
+        }),
+      );
+      expect(own).toContain("__subkeyspace@0__:h hexpired|1:a");
+      expect(own).toEqual(wanted);
+    });
+  },
+  { release: "redis-8.8" },
+);
 withRedis("keyspace notifications", (redis) => compareEvents(redis, ofValkey), { release: "valkey-9.1" });
 
-function compareEvents(redis: () => RedisServer, families: typeof commands): void {
+function compareEvents(redis: () => RedisServer, families: typeof commands, classes?: string): void {
   for (const [family, lines] of Object.entries(families)) {
     scenario(`of commands on ${family}: those of redis-server`, async (place) => {
-      const [ours, theirs] = await listeningTo(place, redis().socketPath);
+      const [ours, theirs] = await listeningTo(place, redis().socketPath, classes);
       const differences: string[] = [];
       for (const line of lines) {
         const [own, wanted] = await Promise.all([ours.step("client", line), theirs.step("client", line)]);
@@ -405,14 +503,18 @@ function compareEvents(redis: () => RedisServer, families: typeof commands): voi
 }
 
 /** Conversations with vlot and with redis-server, in each of which `listener` hears of everything. */
-async function listeningTo(place: Place, socketPath: string): Promise<[Conversation, Conversation]> {
+async function listeningTo(
+  place: Place,
+  socketPath: string,
+  classes = "KEAmn",
+): Promise<[Conversation, Conversation]> {
   const cluster = await single.lend(place);
   const ours = new Conversation({ port: cluster.ports[0] ?? 0 });
   const theirs = new Conversation({ path: socketPath });
   for (const talk of [ours, theirs]) {
     place.atEnd(() => talk.close());
-    await talk.step("client", "FLUSHALL", "CONFIG SET notify-keyspace-events KEAmn");
-    await talk.step("listener", "PSUBSCRIBE __key*__:*");
+    await talk.step("client", "FLUSHALL", `CONFIG SET notify-keyspace-events ${classes}`);
+    await talk.step("listener", "PSUBSCRIBE __*key*__:*");
   }
   return [ours, theirs];
 }
@@ -440,7 +542,8 @@ function eventsIn(received: string): string[] {
   for (let reply = parser.next(); reply !== null; reply = parser.next()) {
     const [, , channel = "", text = ""] = plain(reply) as readonly string[];
     const [, kind, db, name] = /^__key(space|event)@(\d+)__:(.*)$/s.exec(channel) ?? [];
-    events.push(kind === "event" ? `E ${name} ${db}:${text}` : `K ${text} ${db}:${name}`);
+    if (kind === undefined) events.push(`${channel} ${text}`);
+    else events.push(kind === "event" ? `E ${name} ${db}:${text}` : `K ${text} ${db}:${name}`);
   }
   return events;
 }

@@ -271,6 +271,8 @@ export const ruleLevels = {
   echoesForGateways: 19,
   /** A node takes a gateway's reports on its clients, and asks it for samples of their activity. */
   takesClientReports: 19,
+  /** A leader logs a pop that finds nothing only before a write that could serve it, and tells its sender that it is blocked. */
+  defersPops: 19,
   /** notify-keyspace-events may have the classes `o`, `c`, `S`, `T`, `I` and `V`. An older node would ignore such a setting. */
   notifiesOfDetails: 19,
 } as const;

@@ -121,6 +121,9 @@ export const copiedOptionsLevel = 19;
 /** The first level with HOTKEYS and RAFT.ACTIVITY, which also run at any level. */
 export const activityLevel = 19;
 
+/** From this level on, a leader does not log the pops that find nothing. */
+export const deferredPopsLevel = 19;
+
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;
 

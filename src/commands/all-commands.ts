@@ -131,6 +131,7 @@ import { streamIdempotencyCommands } from "./streams/idempotency.ts";
 import { streamInspectionCommands } from "./streams/inspection.ts";
 import { streamPendingCommands } from "./streams/pending.ts";
 import { streamRangeCommands } from "./streams/ranges.ts";
+import { seenCommand } from "./streams/seen-times.ts";
 import { streamReadingCommands } from "./streams/reading.ts";
 import { streamReleaseCommands } from "./streams/release.ts";
 import { streamSettingsCommands } from "./streams/settings.ts";
@@ -260,6 +261,7 @@ export const allCommands: readonly Command[] = [
   ...transactionExecutionCommands,
   ...requeueCommands,
   ...unblockCommands,
+  seenCommand,
   ...waitCommands,
   ...evaluationCommands,
   ...scriptCommands,

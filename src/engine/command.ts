@@ -8,6 +8,7 @@ import type { LevelRules } from "../base/level-rules.ts";
 import type { Databases } from "./permissions/database-set.ts";
 import type { Login } from "./ports/client-port.ts";
 import type { Database } from "../keyspace/database.ts";
+import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { LocalContext, DataContext } from "./context.ts";
 import { type KeyDeclaration, keyRangeOf, type KeySpec, keySpecsOf } from "./key-specs.ts";
 import type { Work } from "./limits/work.ts";
@@ -170,6 +171,13 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   waits?(args: readonly string[]): boolean;
   /** For a call that `waits`: where its timeout is, and in what unit. */
   timeoutOf?(args: readonly string[]): { readonly at: number; readonly unitMs: number };
+  /**
+   * For a write that takes something from its keys: true if this call would find nothing, and change nothing. The leader then runs its
+   * handler as a read, and does not log it (node/replica/deferred-pops.ts). It must have no side effects.
+   */
+  findsNothing?(keyspace: Keyspace, dbIndex: number, args: Arguments): boolean;
+  /** Its reply has the seen-times of a stream's consumers, of which the leader may know newer ones than its log. */
+  readonly showsSeenTimes?: true;
   /**
    * For a blocking pop whose client has disconnected: puts the popped elements back. `taken` has all strings of the reply, in order.
    * Writes no reply, and drops the elements if the key has another type by now.
@@ -414,6 +422,8 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   event: undefined,
   waits: undefined,
   timeoutOf: undefined,
+  findsNothing: undefined,
+  showsSeenTimes: undefined,
   requeue: undefined,
   queriedIndex: undefined,
   namedIndexes: undefined,

@@ -2,7 +2,7 @@
 // so that the forwarding node can ask any of them when the leader is lost (forwarding/lost-writes.ts). They are no replicated state:
 // a replica that has not kept them all says so.
 
-import { asBytes, type ByteRange } from "../base/byte-range.ts";
+import { asBytes, type ByteRange, startsWith } from "../base/byte-range.ts";
 import { bytesOf, byteStringOf } from "../base/byte-strings.ts";
 import { returnedId } from "../engine/call.ts";
 import type { PassedFrom } from "../engine/requests/request.ts";
@@ -10,6 +10,7 @@ import type { Waiter } from "../keyspace/waiters.ts";
 import type { LogIndex, NodeId } from "../raft/types.ts";
 import { ReplyBuffer } from "../resp/reply-buffer.ts";
 import type { Reply } from "../resp/reply.ts";
+import { errorOfSingleRedis } from "../resp/unavailability.ts";
 import { waitingCallBytes } from "./waiting-call.ts";
 
 /** The question on a link between shards: `raft.outcomes { request-id term index } …`. It is no command of clients. */
@@ -85,6 +86,13 @@ export function isFromSender(origin: NodeId, from: NodeId): boolean {
 /** Whether `originInOtherShard` has made it. */
 export function isOfOtherShard(origin: NodeId): boolean {
   return origin >= otherShardOrigin;
+}
+
+/** Whether the reply leaves open what became of a write. */
+export function isUnknownOutcome(reply: ByteRange): boolean {
+  return (
+    startsWith(reply, "-TIMEOUT ") && errorOfSingleRedis(byteStringOf(asBytes(reply)).slice(1, -2)) === null
+  );
 }
 
 /** One for each state machine. Keeping is O(1); a question takes time by what is kept. */

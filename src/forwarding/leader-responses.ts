@@ -8,7 +8,7 @@ import type { FrameItems, ProxyResponse } from "../peer/proxy-codec.ts";
 import type { NodeId } from "../raft/types.ts";
 import { Request } from "../engine/requests/request.ts";
 import type { LinkCalls } from "./link-calls.ts";
-import { AdoptedWait, readWaitingCall, type WaitingCall } from "./waiting-call.ts";
+import { AdoptedWait, deferredId, readWaitingCall, type WaitingCall } from "./waiting-call.ts";
 import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.ts";
 import { decodeReport } from "./report-codec.ts";
 import type { ForwardedWork, ProxyOriginOptions } from "./proxy-origin.ts";
@@ -43,7 +43,7 @@ export class LeaderResponses {
     if (client === undefined) this.#calls.receive(from, response);
     // The request has been answered or has timed out already, or it was not sent to that node.
     if (client === undefined || client.leader !== from) return;
-    if (response.kind === "notExecuted") this.#returned(client, response.requestId);
+    if (response.kind === "notExecuted") this.returned(client, response.requestId);
     else if (response.kind === "waits")
       this.adopt(client, response.requestId, readWaitingCall(response.bytes));
     else if (response.kind === "report") takeReport(client, response.requestId, response.bytes);
@@ -114,13 +114,17 @@ export class LeaderResponses {
     const { request } = waiting;
     // Another shard also sends a negative id just before it returns the command, with the remaining timeout in the arguments.
     if (waiting.waiterId === 0 || call.waiterId < 0) request.args = call.args;
-    // A write with such an id has not been blocked, so nothing says that its keys are empty.
-    if (waiting.waiterId !== 0 || (call.waiterId < 0 && request.isWrite)) return;
+    const isDeferred = request.isWrite && call.waiterId === deferredId;
+    // Any other write with such an id has not been blocked, so nothing says that its keys are empty.
+    if (waiting.waiterId !== 0 || (call.waiterId < 0 && request.isWrite && !isDeferred)) return;
     client.requester.waits?.(request, call.waiterId);
+    if (!waiting.isDeferred) {
+      waiting.waitsUntilMs = this.#options.clock.monotonicMs() + (timeoutMsOf(request) ?? Infinity);
+      waiting.ending = "timeout";
+    }
+    waiting.isDeferred = isDeferred;
     if (call.waiterId < 0) return;
     waiting.waiterId = call.waiterId;
-    waiting.waitsUntilMs = this.#options.clock.monotonicMs() + (timeoutMsOf(request) ?? Infinity);
-    waiting.ending = "timeout";
     const answered = (encoded: Uint8Array): void => {
       if (this.#clients.byRequest.get(requestId) !== client) return;
       request.report ??= adopted.report;
@@ -130,7 +134,7 @@ export class LeaderResponses {
     };
     const dropped = (rest: readonly string[]): void => {
       request.args = rest;
-      if (this.#clients.byRequest.get(requestId) === client) this.#returned(client, requestId);
+      if (this.#clients.byRequest.get(requestId) === client) this.returned(client, requestId);
     };
     const stand = new AdoptedWait(client.requester.reply.protocol, answered, dropped);
     const { command, args, dbIndex, isWrite } = request;
@@ -138,7 +142,8 @@ export class LeaderResponses {
     this.#options.waiting.add(call.waiterId, adopted);
   }
 
-  #returned(client: OriginClient, requestId: number): void {
+  /** The request was not executed, and never will be. */
+  returned(client: OriginClient, requestId: number): void {
     this.returnedCount++;
     client.broken = true;
     const returned = client.outstanding.find((outstanding) => outstanding.requestId === requestId);

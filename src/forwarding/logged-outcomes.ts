@@ -33,6 +33,7 @@ export class LoggedOutcomes {
   readonly #responses: LeaderResponses;
   readonly #ownReply = new ReplyBuffer();
   readonly #received = new ByteRange();
+  #appliedTerm: Term = 0;
 
   constructor(options: Options, { abandoned, calls, clients }: ForwardedWork, responses: LeaderResponses) {
     this.node = options.node;
@@ -124,6 +125,15 @@ export class LoggedOutcomes {
   /** Entries have been applied: they may tell what became of requests whose leader is lost. */
   applied(): void {
     if (this.#clients.lost.size > 0) for (const client of [...this.#clients.lost]) this.#resolve(client);
+    const { hasLog, state } = this.#options;
+    if (hasLog === false || state.appliedTerm === this.#appliedTerm) return;
+    this.#appliedTerm = state.appliedTerm;
+    // A new term drops the logged waiters. Those that were not logged must not depend on their former leader either.
+    for (const client of [...this.#clients.byRequester.values()]) {
+      const [pop] = client.outstanding;
+      if (pop?.isDeferred === true && pop.reply === null && pop.term !== 0 && pop.term < state.appliedTerm)
+        this.#responses.returned(client, pop.requestId);
+    }
   }
 
   /** A snapshot has replaced entries that this node never applied, so the log no longer tells the outcomes of open writes. */

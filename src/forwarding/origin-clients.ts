@@ -6,6 +6,7 @@ import type { ByteRange } from "../base/byte-range.ts";
 import { Spares } from "../base/spares.ts";
 import { type NodeId, noNode, type Term } from "../raft/types.ts";
 import { errors } from "../resp/errors.ts";
+import { argsWithTimeout } from "../engine/requests/call-timeout.ts";
 import { proxiedBegan, proxiedEnded } from "../engine/requests/pending-work.ts";
 import { Request, type Requester } from "../engine/requests/request.ts";
 import type { ProxyResponse } from "../peer/proxy-codec.ts";
@@ -28,7 +29,9 @@ export class Outstanding {
   returned = false;
   /** Its number in the state while it waits for a key; 0 while nothing is known of that. */
   waiterId = 0;
-  /** When its wait ends, on the monotonic clock, and how: by its timeout, or by CLIENT UNBLOCK. They count only with a `waiterId`. */
+  /** The leader has said that it is blocked without being in the log. It may have been logged since. */
+  isDeferred = false;
+  /** When its wait ends, on the monotonic clock, and how: by its timeout, or by CLIENT UNBLOCK. They count only while it is blocked. */
   waitsUntilMs = 0.5;
   ending: "timeout" | "error" = "timeout";
   /** For a read whose reply counts only with this. */
@@ -96,7 +99,7 @@ export class OriginClient {
   }
 }
 
-type Options = Pick<ProxyOriginOptions, "waiting">;
+type Options = Pick<ProxyOriginOptions, "clock" | "waiting">;
 
 /** All clients of one `ProxyOrigin`. */
 export class OriginClients {
@@ -131,7 +134,7 @@ export class OriginClients {
     const { request } = oldest;
     oldest.request = undefined as never;
     oldest.reply = null;
-    oldest.returned = oldest.needsReceipt = false;
+    oldest.returned = oldest.needsReceipt = oldest.isDeferred = false;
     oldest.confirmation = null;
     spares.put(oldest);
     client.requester.answeredByLeader(request, reply);
@@ -245,7 +248,9 @@ export class OriginClients {
     client.seenCount = 0;
     client.broken = false;
     this.renumber(client);
-    for (const { requestId, request, waiterId } of outstanding) {
+    for (const { isDeferred, requestId, request, waiterId, waitsUntilMs } of outstanding) {
+      if (isDeferred && Number.isFinite(waitsUntilMs))
+        request.args = argsWithTimeout(request, waitsUntilMs - this.#options.clock.monotonicMs());
       this.byRequest.delete(requestId);
       if (waiterId !== 0) this.#options.waiting.release(waiterId);
       proxiedEnded(client.requester);

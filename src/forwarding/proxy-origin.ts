@@ -11,11 +11,14 @@
 
 import { argumentsOf, givenIn } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
+import { bytesOf } from "../base/byte-strings.ts";
 import type { Clock } from "../base/clock.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import { unblockCommand, unblockedAnswers, type Unblocking } from "../commands/waiting/unblock.ts";
 import { isUndoablePop } from "../engine/requests/call-timeout.ts";
+import { errorReply } from "../engine/slots/encoded-replies.ts";
 import type { ProxySender } from "../peer/proxy-sender.ts";
+import { errors } from "../resp/errors.ts";
 import { ReplyBuffer } from "../resp/reply-buffer.ts";
 import type { Reply } from "../resp/reply.ts";
 import { GatheredReads, type GatewayReads } from "./gathered-reads.ts";
@@ -295,20 +298,36 @@ export class ProxyOrigin {
       } else if (sinceMs <= dueMs) this.responses.giveUp(client);
     }
     for (const client of this.#clients.lost)
-      if (nowMs - client.lostAtMs >= leaderWaitMs) this.responses.giveUp(client);
+      if (nowMs - client.lostAtMs >= leaderWaitMs) this.#giveUpLost(client);
     if (this.#options.awaitsOutcomes?.(noNode) === true) this.#abandoned.renew();
     this.#abandoned.expire(dueMs);
   }
 
+  /** A deferred pop gets the error of a logged one. It stays open, so that an element is requeued if the log shows that it has taken one. */
+  #giveUpLost(client: OriginClient): void {
+    const { outstanding, requester } = client;
+    const { hasLog, unheard } = this.#options;
+    const pop = hasLog !== false && outstanding.length === 1 ? outstanding[0]! : null;
+    const mayTake = pop?.isDeferred === true && pop.request.command.requeue !== undefined;
+    if (!mayTake) return this.responses.giveUp(client);
+    if (requester.isClosed) return;
+    const error = bytesOf(errorReply(errors.timeoutNotCommitted));
+    this.#clients.answerEarly(client, error, new GoneClient(requester, this, unheard));
+  }
+
   /**
    * A pop that was blocked at a lost leader ends at its timeout or by CLIENT UNBLOCK, also while no replica knows its outcome. If it has taken an element after
-   * all, that is requeued. A node that has the leader's log does this for the waiter in its own state.
+   * all, that is requeued. A node that has the leader's log does this for the waiter in its own state, if that has one.
    */
   #endLostPop(client: OriginClient, nowMs: number): void {
     const { outstanding, requester } = client;
-    if (this.#options.hasLog !== false || !this.#clients.lost.has(client) || outstanding.length !== 1) return;
-    const { ending, request, waiterId, waitsUntilMs } = outstanding[0]!;
-    if (waiterId === 0 || nowMs < waitsUntilMs || requester.isClosed || !isUndoablePop(request)) return;
+    if (outstanding.length !== 1) return;
+    const { ending, isDeferred, request, waiterId, waitsUntilMs } = outstanding[0]!;
+    const isLost =
+      this.#options.hasLog === false
+        ? this.#clients.lost.has(client) && (waiterId !== 0 || isDeferred)
+        : isDeferred;
+    if (!isLost || nowMs < waitsUntilMs || requester.isClosed || !isUndoablePop(request)) return;
     const reply = new ReplyBuffer();
     reply.protocol = requester.reply.protocol;
     unblockedAnswers[ending]?.(reply);

@@ -4,11 +4,9 @@
 // those of its own clients: if they were returned, they would be resent at once.
 
 import { argumentsOf, stringsOf } from "../base/argument-views.ts";
-import { asBytes, ByteRange, equalsString, startsWith } from "../base/byte-range.ts";
-import { byteStringOf } from "../base/byte-strings.ts";
+import { asBytes, ByteRange, equalsString } from "../base/byte-range.ts";
 import type { Recipient } from "../peer/proxy-sender.ts";
 import { isLoggable, loggedFormOf, replyOfLoggedRead, transactionHead } from "./logged-reads.ts";
-import { errorOfSingleRedis } from "../resp/unavailability.ts";
 import { answerTexts } from "../shard-entries/cross-shard/parts.ts";
 import { denialFor } from "../engine/permissions/permission.ts";
 import { restrictedUser, type Users } from "../engine/permissions/users.ts";
@@ -31,13 +29,14 @@ import { ReplyBuffer } from "../resp/reply-buffer.ts";
 import { type AdmittingLeader, obstacleTo, mustWait, submit } from "../engine/requests/leader-admission.ts";
 import {
   isOfOtherShard,
+  isUnknownOutcome,
   keptBytesMax,
   originInOtherShard,
   outcomesWord,
   type SentWrite,
 } from "./kept-replies.ts";
 import { callerOf, type PassedFrom, Request, type Requester } from "../engine/requests/request.ts";
-import { type WaitingCall, waitingCallBytes } from "./waiting-call.ts";
+import { deferredId, type WaitingCall, waitingCallBytes } from "./waiting-call.ts";
 import { pendingHere } from "../engine/requests/pending-work.ts";
 import { encodeReport } from "./report-codec.ts";
 import { takeFrom } from "../peer/flow/client-queue.ts";
@@ -82,6 +81,8 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   readonly announceCommit: () => void;
   /** The requester is gone: it waits for nothing any more. */
   readonly forget: (requester: Requester) => void;
+  /** As `DeferredPops.logAsReturned`. */
+  readonly logAsReturned: (origin: PassedFrom) => void;
   /** Ends the waiting of its command; `done` is told whether it has waited. */
   readonly unblock: (requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void) => void;
 }
@@ -229,7 +230,7 @@ class SessionClients {
   }
 
   closeAll(): void {
-    for (const client of this.#clients.values()) client.close();
+    for (const client of this.#clients.values()) client.linkLost();
     this.#clients.clear();
   }
 
@@ -269,6 +270,8 @@ class ProxiedClient implements Requester, Recipient {
   #refusing = false;
   /** The reads that were reported as `unlogged`, and whose replies the gateway has not acknowledged. */
   #unloggedCount = 0;
+  /** Its newest request, if that was deferred. */
+  #pop: Request | null = null;
   #closed = false;
 
   constructor(options: ProxyTargetOptions, session: TargetSession, clientId: number) {
@@ -295,6 +298,10 @@ class ProxiedClient implements Requester, Recipient {
     return this.#closed;
   }
 
+  get needsLoggedPops(): boolean {
+    return !this.#session.sender.rules.defersPops;
+  }
+
   /** Link calls have the client id 0, and are not held behind pushes. */
   get isOutputFull(): boolean {
     return this.clientId !== 0 && this.#session.sender.isFullFor(this.clientId);
@@ -312,6 +319,12 @@ class ProxiedClient implements Requester, Recipient {
     this.#closed = true;
     this.#waiting = [];
     this.#options.forget(this);
+  }
+
+  linkLost(): void {
+    this.close();
+    const origin = this.#pop?.isDeferred === true ? this.#pop.origin : null;
+    if (origin !== null && !this.#isOfOtherShard) this.#options.logAsReturned(origin);
   }
 
   answered(request: Request): void {
@@ -374,8 +387,9 @@ class ProxiedClient implements Requester, Recipient {
 
   /** Tells the follower what it needs to answer the blocked client itself if this node is lost. */
   waits(request: Request, waiterId: number): void {
-    this.#keep(request, null);
-    this.#reportWait(request, { waiterId, args: this.#options.argsOfWaiter(waiterId) });
+    if (!request.isDeferred) this.#keep(request, null);
+    const args = this.#options.argsOfWaiter(waiterId);
+    this.#reportWait(request, { waiterId: request.isDeferred ? deferredId : waiterId, args });
   }
 
   #reportWait(request: Request, call: WaitingCall): void {
@@ -487,6 +501,7 @@ class ProxiedClient implements Requester, Recipient {
     const request = logged ?? Request.take(this, found, admitted.args, item.dbIndex);
     const outcome = this.#admit(item, found, request);
     if (outcome !== null || !submit(this.#options, request)) return (request.release(), outcome === true);
+    this.#pop = request.isDeferred ? request : null;
     if (wantsLog && logged === null && this.#session.sender.rules.logsReadsByCost) {
       this.#unloggedCount++;
       this.#respond({ kind: "unlogged", requestId: item.requestId });
@@ -578,10 +593,4 @@ class ProxiedClient implements Requester, Recipient {
     this.#respond({ kind: "reply", requestId: item.requestId, bytes: this.reply.takeAll() });
     return true;
   }
-}
-
-function isUnknownOutcome(reply: ByteRange): boolean {
-  return (
-    startsWith(reply, "-TIMEOUT ") && errorOfSingleRedis(byteStringOf(asBytes(reply)).slice(1, -2)) === null
-  );
 }

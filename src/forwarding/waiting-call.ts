@@ -7,6 +7,9 @@ import { encodeRequest } from "../resp/request-encoder.ts";
 import { ReplyBuffer } from "../resp/reply-buffer.ts";
 import type { Request, Requester } from "../engine/requests/request.ts";
 
+/** The number of a write that is blocked on the leader alone. With -1, a write is about to be returned. */
+export const deferredId = -2;
+
 export interface WaitingCall {
   /** Above 0; below for a read, of which no other node knows. */
   readonly waiterId: number;

@@ -140,6 +140,11 @@ export class Database {
     return isSeenOnly ? new KeyEntry(this.#keys, row, asString(key), true) : this.#keys.entryFor(row, key);
   }
 
+  /** Also if its deadline has come; leaves no trace. */
+  isStored(key: ByteString): boolean {
+    return this.#keys.table.rowOf(key) !== 0;
+  }
+
   /** As {@link peek}, also if its deadline has come. */
   peekStored(key: string, isSeenOnly = false): KeyEntry | undefined {
     const row = this.#keys.table.rowOf(key);

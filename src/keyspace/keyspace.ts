@@ -35,6 +35,7 @@ import type { Shard } from "../shard-state/shard.ts";
 import type { Staging } from "./staging.ts";
 import { purgeStagings } from "./staging-upkeep.ts";
 import { SubscriberCounts } from "./subscriber-counts.ts";
+import { SeenTimes } from "./seen-times.ts";
 import { revisionMax, Timeline } from "./timeline.ts";
 import type { Waiters } from "./waiters.ts";
 import { isEarliestLocked, isExpiryPaused } from "./expiry-pause.ts";
@@ -95,6 +96,8 @@ export class Keyspace {
   readonly remoteSubscribers = new RemoteSubscribers();
   /** Replicated; what Redis replicas read. Null while none has asked for it lately. */
   replicationStream: ReplicationStream | null = null;
+  /** Of this node alone, while it leads. */
+  readonly seenTimes = new SeenTimes();
   /** Null while all values stay in memory. */
   tier: Tier | null = null;
   readonly #timeline = new Timeline();

@@ -1,7 +1,7 @@
 // Commands that wait for keys (BLPOP and its kin), as all replicas know them: who waits is part of the state, so that an element
 // goes to the same client on every node, in the same entry as the write that brought it. A waiter is its command, to be run
-// again when one of its keys has changed; whoever waits longest comes first. A node also keeps its own reads here (XREAD), which
-// take nothing away: those are no part of the state.
+// again when one of its keys has changed; whoever waits longest comes first. A node also keeps its own reads here (XREAD, and
+// pops that are not logged yet), which take nothing away: those are no part of the state.
 //
 // Waiters live for one term at most: with their leader they lose the way to the client that waits, and the first entry of the
 // next leader drops them, so that no element is ever given to nobody.
@@ -118,6 +118,7 @@ export class Waiters implements ChangeSubscriber {
   /** By `dbIndex:key`, in the order of arrival. */
   readonly #byKey = new Map<string, Set<Waiter>>();
   readonly #deadlines = new Heap<Waiter>(endsBefore);
+  readonly #readDeadlines = new Heap<Waiter>(endsBefore);
   #ready: ReadyKey[] = [];
   #needingKey = 0;
   /** The highest number of a shared waiter so far; of this node alone, as a snapshot has only those that still wait. */
@@ -142,9 +143,14 @@ export class Waiters implements ChangeSubscriber {
     return this.#ready.length > 0;
   }
 
-  /** The earliest deadline, milliseconds since 1970; Infinity when there is none. */
+  /** The earliest deadline of a shared waiter, milliseconds since 1970; Infinity when there is none. */
   get nextDeadlineMs(): number {
     return this.#deadlines.first?.dueMs ?? Infinity;
+  }
+
+  /** Of this node's own reads, the one with the earliest deadline. It needs no entry to end. */
+  get firstDueRead(): Waiter | undefined {
+    return this.#readDeadlines.first;
   }
 
   /** Those that replicas share, in the order of arrival. */
@@ -197,14 +203,14 @@ export class Waiters implements ChangeSubscriber {
       if (others === undefined) this.#byKey.set(name, new Set([waiter]));
       else others.add(waiter);
     }
-    if (waiter.dueMs !== Infinity) this.#deadlines.push(waiter);
+    if (waiter.dueMs !== Infinity) this.#deadlinesOf(waiter).push(waiter);
   }
 
   /** `waiter` waits. */
   setClaim(waiter: Waiter, claim: Claim): void {
-    if (waiter.heapIndex >= 0) this.#deadlines.delete(waiter);
+    if (waiter.heapIndex >= 0) this.#deadlinesOf(waiter).delete(waiter);
     waiter.claim = claim;
-    if (waiter.dueMs !== Infinity) this.#deadlines.push(waiter);
+    if (waiter.dueMs !== Infinity) this.#deadlinesOf(waiter).push(waiter);
   }
 
   /** False when it waits no more. */
@@ -224,6 +230,10 @@ export class Waiters implements ChangeSubscriber {
     for (const waiter of linked) if (this.#all.get(waiter.id) !== waiter) this.#unlink(waiter);
   }
 
+  #deadlinesOf({ isShared }: Waiter): Heap<Waiter> {
+    return isShared ? this.#deadlines : this.#readDeadlines;
+  }
+
   #unlink(waiter: Waiter): void {
     this.#keysByCommand.get(waiter.wait.args[0]!)?.delete({ keys: waiter.wait.keys, isWhole: false });
     if (waiter.wait.group !== null) this.#needingKey--;
@@ -233,7 +243,7 @@ export class Waiters implements ChangeSubscriber {
       others?.delete(waiter);
       if (others?.size === 0) this.#byKey.delete(name);
     }
-    if (waiter.heapIndex >= 0) this.#deadlines.delete(waiter);
+    if (waiter.heapIndex >= 0) this.#deadlinesOf(waiter).delete(waiter);
   }
 
   /** A key that is created becomes ready twice: as for any change, and with its type. */
@@ -281,7 +291,7 @@ export class Waiters implements ChangeSubscriber {
 
   /** The one whose deadline is the earliest and has come by `clockMs`; undefined when there is none. */
   dueBy(clockMs: number): Waiter | undefined {
-    const first = this.#deadlines.first;
+    const first = this.nextDeadlineMs <= clockMs ? this.#deadlines.first : this.firstDueRead;
     return first !== undefined && first.dueMs <= clockMs ? first : undefined;
   }
 }

@@ -1,7 +1,7 @@
 // The two frames by which a follower learns from which state on it may answer the reads of its clients; neither has a body.
 //
 //   question   follower → leader   [number, term]
-//   answer     leader → follower   [number, index, term there, wall clock]
+//   answer     leader → follower   [number, index, term there, wall clock], and from feature level 19 on 1 if it has unlogged seen-times
 
 import type { LogIndex, Term } from "../raft/types.ts";
 import { FieldReader } from "./header-codec.ts";
@@ -22,6 +22,8 @@ export interface ReadIndexAnswer {
   readonly term: Term;
   /** What the leader's wall clock shows, in milliseconds since 1970: keys with a deadline by then are not to be seen. */
   readonly wallMs: number;
+  /** The leader knows seen-times of consumers that are not in the log up to `index`. */
+  readonly hasSeenTimes?: true;
 }
 
 /** The header of a question. */
@@ -43,8 +45,8 @@ export function decodeQuestion(
 }
 
 /** The header of an answer. */
-export function encodeAnswer({ number, index, term, wallMs }: ReadIndexAnswer): HeaderField[] {
-  return [number, index, term, wallMs];
+export function encodeAnswer({ number, index, term, wallMs, hasSeenTimes }: ReadIndexAnswer): HeaderField[] {
+  return hasSeenTimes === true ? [number, index, term, wallMs, 1] : [number, index, term, wallMs];
 }
 
 /** The answer in a frame, or what is wrong with it. */
@@ -55,6 +57,7 @@ export function decodeAnswer(fields: readonly HeaderField[], bodyBytes: number):
     index: reader.count("index"),
     term: reader.count("term at the read index"),
     wallMs: reader.count("wall clock"),
+    ...(fields.length > 4 && reader.count("seen-times") > 0 ? { hasSeenTimes: true } : {}),
   };
   return reader.result(answer, bodyBytes);
 }

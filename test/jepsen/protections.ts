@@ -21,6 +21,7 @@ const membership = "jepsen/membership.test.ts";
 const log = "jepsen/log.test.ts";
 const messages = "jepsen/messages.test.ts";
 const strangers = "hostile/strangers.test.ts";
+const idlePops = "sim/cases/idle-pops.test.ts";
 const receivedEntries = "node/replica/received-entries.ts";
 
 const serveBeforeCommit = {
@@ -472,6 +473,39 @@ export const protections: readonly Protection[] = [
         file: "forwarding/logged-outcomes.ts",
         find: "this.#clients.conclude(client, ({ term }) => term === 0)",
         replace: "this.#clients.conclude(client, () => false)",
+      },
+    ],
+  },
+  {
+    name: "pops-logged-apart",
+    summary: "a deferred pop is logged without the earlier ones on its other keys",
+    testFile: idlePops,
+    title: "in their order, whether",
+    edits: [
+      {
+        file: "node/requests/pop-index.ts",
+        find: "if (!found.has(pop)) for (const other of pop.keys) reached.add(other);",
+        replace: nothing,
+      },
+    ],
+  },
+  {
+    name: "pop-deferred-on-destination",
+    summary: "a pop is deferred on a key to which a logged BLMOVE will push",
+    testFile: idlePops,
+    title: "by the moves of other",
+    edits: [{ file: "node/replica/deferred-pops.ts", find: "blocked.isDestination(key)", replace: "false" }],
+  },
+  {
+    name: "pop-without-confirmation",
+    summary: "a deposed leader says that a list is empty",
+    testFile: idlePops,
+    title: "was replaced without knowing it, LPOP",
+    edits: [
+      {
+        file: "node/replica/deferred-pops.ts",
+        find: "!reads.isConfirmed(pop.round ?? Infinity)",
+        replace: "false",
       },
     ],
   },

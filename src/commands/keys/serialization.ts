@@ -15,6 +15,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { requireUnlessSmall, WorkingMemory } from "../../values/working-memory.ts";
 import { deadlineOf } from "../deadline.ts";
 import { dumpsValue, restoresValue } from "../costs/values.ts";
+import { withSeenTimes } from "../streams/seen-times.ts";
 import { answerPayload, payloadOf } from "./payload.ts";
 
 const frequencyMax = 255;
@@ -30,10 +31,14 @@ const dump = dataCommand({
   keys: ["RO access"],
   syntax: "key",
   tips: ["nondeterministic_output"],
-  run({ budget, db, isForScript, keyspace, reply }, args) {
+  showsSeenTimes: true,
+  run(context, args) {
+    const { budget, db, isForScript, keyspace, reply } = context;
     const entry = db.read(args[1] ?? "");
     if (entry === undefined) return reply.nil();
-    const payload = payloadOf(entry.value, keyspace.level, false, new WorkingMemory(budget));
+    const payload = withSeenTimes(context, args[1]!, entry.value, (value) =>
+      payloadOf(value, keyspace.level, false, new WorkingMemory(budget)),
+    );
     if (payload === null) return reply.error(errors.stringTooLong);
     // A script's reply has no guard, and the payload is copied twice on its way there.
     if (isForScript) requireUnlessSmall(budget, 2 * payload.length);

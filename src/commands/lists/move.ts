@@ -1,6 +1,7 @@
 // An element that goes from one list to another, or to the other end of the same: LMOVE and RPOPLPUSH, and BLMOVE and
 // BRPOPLPUSH, which wait for it.
 
+import { lacksFirstKey } from "../../engine/slots/pops.ts";
 import { asString, equalsString } from "../../base/byte-range.ts";
 import type { Arguments } from "../../base/argument-views.ts";
 import { ListValue } from "../../values/list/list-value.ts";
@@ -39,6 +40,7 @@ const lmoveFacts = {
   work: popsElements,
   keys: ["RW access delete", "RW insert"],
   syntax: "source:key destination:key wherefrom=<LEFT | RIGHT> whereto=<LEFT | RIGHT>",
+  findsNothing: lacksFirstKey,
   ...moveFacts((args) => args.slice(3, 5)),
   removalAndInsertion: popAndPush,
 } as const satisfies Partial<Declaration<DataCommand>>;
@@ -85,6 +87,7 @@ const rpoplpushFacts = {
   work: popsElements,
   keys: ["RW access delete", "RW insert"],
   syntax: "source:key destination:key",
+  findsNothing: lacksFirstKey,
   ...moveFacts(() => ["right", "left"]),
 } as const satisfies Partial<Declaration<DataCommand>>;
 

@@ -6,7 +6,7 @@ import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { popFacts } from "../../engine/slots/pops.ts";
+import { lacksFirstKey, popFacts } from "../../engine/slots/pops.ts";
 import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.ts";
 import { findCollection, findFirstCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsElements } from "../costs/lists.ts";
@@ -21,6 +21,7 @@ const singleKeyPops = commandFamily(
     complexity: "O(N) with N elements returned",
     flags: ["write", "fast"],
     effects: "as-called",
+    findsNothing: lacksFirstKey,
     work: popsElements,
     keys: ["RW access delete"],
     syntax: "key [count:int]@6.2.0",

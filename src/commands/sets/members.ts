@@ -1,5 +1,6 @@
 // Members of a set by name: SADD, SREM, SMOVE, and whether they are there.
 
+import { lacksFirstKey } from "../../engine/slots/pops.ts";
 import { keyBytes, tableElementBytes } from "../../values/collections/data-size.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
@@ -72,6 +73,7 @@ const smove = dataCommand({
   work: movesMember,
   keys: ["RW access delete", "RW insert"],
   syntax: "source:key destination:key member",
+  findsNothing: lacksFirstKey,
   conditional: movingMember,
   replayOn: ({ args }, key) => [args[1] === key ? "srem" : "sadd", key, args[3] ?? ""],
   removalAndInsertion: ([, source = "", destination = "", member = ""]) => [

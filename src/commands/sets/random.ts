@@ -1,5 +1,6 @@
 // Members of a set drawn at random: SPOP takes them out, SRANDMEMBER leaves them in.
 
+import { lacksFirstKey } from "../../engine/slots/pops.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { errors } from "../../resp/errors.ts";
@@ -27,6 +28,7 @@ const spop = dataCommand({
   syntax: "key [count:int]@3.2.0",
   tips: ["nondeterministic_output"],
   drawsRandom: true,
+  findsNothing: lacksFirstKey,
   run(context, args) {
     const { reply, db, random } = context;
     if (args.length > 3) return reply.error(errors.syntax);

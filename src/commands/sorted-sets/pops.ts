@@ -6,7 +6,7 @@ import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { popFacts } from "../../engine/slots/pops.ts";
+import { lacksFirstKey, popFacts } from "../../engine/slots/pops.ts";
 import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.ts";
 import { findCollection, findFirstCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsMembers } from "../costs/elements.ts";
@@ -23,6 +23,7 @@ const singleKeyPops = commandFamily(
     complexity: "O(log(N)+M) with N members of the set and M to remove",
     flags: ["write", "fast"],
     effects: "as-called",
+    findsNothing: lacksFirstKey,
     work: popsMembers,
     keys: ["RW access delete"],
     syntax: "key [count:int]",

@@ -15,6 +15,7 @@ import { readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
 import { describesStream } from "../costs/streams.ts";
 import { answerEntries, answerEntry, answerId, take, takeEntries } from "./entry-reply.ts";
+import { seenMsOf } from "./seen-times.ts";
 import { commandFamily } from "../family.ts";
 
 const descriptions = commandFamily(
@@ -39,6 +40,7 @@ const descriptions = commandFamily(
       ],
       complexity: "O(log N) with N entries of the stream; with `FULL`, O(M) with M things to return",
       syntax: "key full-block=[FULL [COUNT count:int]]",
+      showsSeenTimes: true,
       run(context, args) {
         const entry = findStream(context, args);
         if (entry === null) return;
@@ -49,7 +51,7 @@ const descriptions = commandFamily(
         if (!isSound) return context.reply.error(errorFor.subcommandSyntax(args[0]!, args[1]!));
         const count = args.length === 4 ? shownDefault : parseInteger(args[5]!);
         if (count === null) return context.reply.error(errors.notAnInteger);
-        answerAll(context, entry, count < 0 ? shownDefault : count);
+        answerAll(context, args[2]!, entry, count < 0 ? shownDefault : count);
       },
     },
     {
@@ -78,6 +80,7 @@ const descriptions = commandFamily(
       history: [["7.2.0", "Tells `inactive`, since when a consumer has got nothing."]],
       complexity: "O(N) with N consumers",
       syntax: "key group",
+      showsSeenTimes: true,
       tips: ["nondeterministic_output"],
       run(context, args) {
         const { reply, nowMs } = context;
@@ -86,7 +89,9 @@ const descriptions = commandFamily(
         const group = value.groups.find({ name: args[3]! });
         if (group === undefined) return reply.error(errorFor.noSuchGroup(args[2]!, args[3]!));
         reply.array(group.consumers.size);
-        for (const { name, pending, seenMs, activeMs } of group.consumers.from()) {
+        for (const consumer of group.consumers.from()) {
+          const { name, pending, activeMs } = consumer;
+          const seenMs = seenMsOf(context, args[2]!, group, consumer);
           reply.map(4);
           answerText(reply, "name", name);
           answerNumber(reply, "pending", pending.size);
@@ -138,7 +143,7 @@ function answerStream({ reply, nowMs }: DataContext, value: StreamValue): void {
 }
 
 /** Up to `count` of each list, or all with 0. */
-function answerAll(context: DataContext, value: StreamValue, count: number | bigint): void {
+function answerAll(context: DataContext, key: string, value: StreamValue, count: number | bigint): void {
   const { reply, nowMs } = context;
   const entries = takeEntries(context, value.entries(), count);
   const hasRedis8Fields = value.idempotency !== null || value.hasReleasedEntries;
@@ -167,14 +172,20 @@ function answerAll(context: DataContext, value: StreamValue, count: number | big
     }
     reply.bulk("consumers");
     reply.array(group.consumers.size);
-    for (const consumer of group.consumers.from()) answerConsumer(reply, consumer, count);
+    for (const consumer of group.consumers.from())
+      answerConsumer(reply, consumer, seenMsOf(context, key, group, consumer), count);
   }
 }
 
-function answerConsumer(reply: Reply, consumer: StreamConsumer, count: number | bigint): void {
+function answerConsumer(
+  reply: Reply,
+  consumer: StreamConsumer,
+  seenMs: number,
+  count: number | bigint,
+): void {
   reply.map(5);
   answerText(reply, "name", consumer.name);
-  answerNumber(reply, "seen-time", consumer.seenMs);
+  answerNumber(reply, "seen-time", seenMs);
   answerNumber(reply, "active-time", consumer.activeMs);
   answerNumber(reply, "pel-count", consumer.pending.size);
   reply.bulk("pending");

@@ -1,5 +1,8 @@
 // Entries of several streams behind the last that a client has seen: XREAD, and XREADGROUP for one of a group.
 
+import type { Arguments } from "../../base/argument-views.ts";
+import { asString } from "../../base/byte-range.ts";
+import { orCorrupt } from "../../base/corrupt-value.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import { signedOf } from "../../base/numbers/uint64.ts";
 import {
@@ -11,6 +14,7 @@ import {
   type StreamId,
 } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Claim } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -22,6 +26,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { nobody } from "../../engine/call.ts";
 import { pendingCountLeft } from "../../engine/feeds/memory-share.ts";
 import { readCollection } from "../typed-entry.ts";
+import { hasNewEntries } from "../waiting/await.ts";
 import { deadlineAfter } from "../waiting/timeout.ts";
 import { wideInteger } from "../wide-integer.ts";
 import { chargeDelivery, type GroupReader } from "./delivery-memory.ts";
@@ -78,6 +83,7 @@ const xreadgroup = dataCommand({
     [CLAIM min-idle-time:int]@8.4.0 [NOACK] STREAMS <key... id...>`,
   waits: hasBlock,
   timeoutOf: blockTimeoutOf,
+  findsNothing: findsNoEntries,
   conditional: readingAsConsumer,
   replayOn: readOfOneStream,
   run: readAsConsumer,
@@ -142,6 +148,7 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
   if (typeof options === "string") return reply.error(options);
   const readers = readersOf(context, options);
   if (readers === null) return;
+  if (!context.isLogged) return readNothing(context, options, args);
   const counts = readers.map((reader) => deliveredCountMax(context, reader, options));
   if (counts.includes(null)) return reply.error(feedErrors.tooManyPending);
   for (const [at, reader] of readers.entries())
@@ -184,6 +191,36 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
       args,
       claimIdleMs === null ? undefined : nextClaim(readers, claimIdleMs),
     );
+}
+
+/** Not for the stream of a change feed, to which writes append without naming it. */
+function findsNoEntries(keyspace: Keyspace, dbIndex: number, args: Arguments): boolean {
+  const context = { keyspace, nowMs: Math.floor(keyspace.clockMs), isForScript: false };
+  const options = readReadOptions(args.map(asString), "xreadgroup", context);
+  if (typeof options === "string" || options.ids.some((id) => id !== ">")) return false;
+  const { name, consumer } = options.group!;
+  const isIdle = (key: string): boolean => {
+    const entry = keyspace.db(dbIndex).peek(key, true);
+    if (entry?.type !== "stream" || entry.isCold || keyspace.feeds.ownerOf(key) !== undefined) return false;
+    const stream = entry.value as StreamValue;
+    const group = stream.groups.find({ name });
+    if (group?.consumers.find({ name: consumer }) === undefined) return false;
+    return !hasNewEntries(stream, name, "") && (options.claimIdleMs === null || group.pending.size === 0);
+  };
+  return orCorrupt(() => options.keys.every(isIdle)) === true;
+}
+
+/** A call that `findsNoEntries` runs as a read. The leader logs the consumer's seen-time later. */
+function readNothing(context: DataContext, options: ReadOptions, args: readonly string[]): void {
+  const { db, dbIndex, keyspace, nowMs, reply } = context;
+  const { name: group, consumer } = options.group!;
+  for (const key of options.keys) {
+    // Redis looks the key up again, and counts that.
+    db.read(key);
+    keyspace.seenTimes.record({ dbIndex, key, group, consumer, seenMs: Math.floor(nowMs) });
+  }
+  if (mayWait(context, options)) waitForEntries(context, options, args);
+  else reply.nilArray();
 }
 
 /** COUNT, or less for the stream of a change feed; null if the group may take no entry. */

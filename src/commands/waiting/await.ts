@@ -68,7 +68,8 @@ export const awaitCommand = dataCommand({
   },
 });
 
-function hasNewEntries(stream: StreamValue, group: string | null, seenId: string): boolean {
+/** Whether the stream has an entry after the position of the group, or without one after `seenId`; true if there is no such group or ID. */
+export function hasNewEntries(stream: StreamValue, group: string | null, seenId: string): boolean {
   const lastId = group === null ? parseId(seenId) : stream.groups.find({ name: group })?.lastId;
   if (lastId === undefined || lastId === null) return true;
   const from = idAfter(lastId);

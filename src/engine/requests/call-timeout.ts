@@ -17,3 +17,12 @@ export function timeoutMsOf({ args, command }: Pick<Request, "args" | "command">
   if (timeoutMs < 0 || timeoutMs > Number.MAX_SAFE_INTEGER) return null;
   return timeoutMs === 0 ? Infinity : timeoutMs;
 }
+
+/** The arguments of a blocking call with another timeout, of at least a millisecond. */
+export function argsWithTimeout(
+  { args, command }: Pick<Request, "args" | "command">,
+  timeoutMs: number,
+): readonly string[] {
+  const { at, unitMs } = command.timeoutOf!(args);
+  return args.with(at, String(Math.max(1, Math.ceil(timeoutMs)) / unitMs));
+}

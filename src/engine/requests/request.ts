@@ -43,6 +43,8 @@ export interface Requester {
   readonly getsPushes?: boolean;
   /** Its gateway confirms that this node leads, so its reads need no round. It does not change while the requester has open requests. */
   readonly confirmsReads?: boolean;
+  /** Its node is too old to follow a pop that is not in the log. */
+  readonly needsLoggedPops?: boolean;
   /** It has left so many replies unread that no more should be sent. */
   readonly isOutputFull?: boolean;
   /** Nobody reads the answers any more. */
@@ -64,7 +66,7 @@ export interface Requester {
   pendingProxied: number;
   /** The answer to `request` has just been written to `reply`. */
   answered(request: Request): void;
-  /** `request` waits for a key, as number `waiterId` in the state; `answered` or `takeBack` comes some time. */
+  /** `request` waits for a key, as number `waiterId` in the state; `answered` or `takeBack` comes some time. A deferred pop is reported again once it is logged. */
   waits?(request: Request, waiterId: number): void;
   /** As `Continuation.leave`, right before `answered` or `answeredByLeader`. */
   keep?(remainder: Remainder): void;
@@ -114,6 +116,8 @@ export class Request implements Call {
   assumesOneShard = false;
   /** It is the logged form of a read (forwarding/logged-reads.ts). */
   standsForRead = false;
+  /** It is a write that the leader has kept out of its log (node/replica/deferred-pops.ts). */
+  isDeferred = false;
   slot: CallSlot | null = null;
   slots: readonly number[] | null = null;
   slotPins: Pins = noPins;
@@ -199,7 +203,7 @@ export class Request implements Call {
   clearAttempt(caller: Caller): void {
     this.caller = caller;
     this.returnable = "no";
-    this.endsSequence = this.assumesOneShard = this.standsForRead = false;
+    this.endsSequence = this.assumesOneShard = this.standsForRead = this.isDeferred = false;
     this.origin = this.report = this.fetch = this.longWait = null;
     this.forwardedId = -1;
     this.tookMs = 0;

@@ -1,9 +1,12 @@
 // Commands that pop from the first of several keys that exists: their arguments, and how they are divided among shards.
 
+import type { Arguments } from "../../base/argument-views.ts";
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Invocation } from "../call-refusal.ts";
+import type { DataCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
 import { readPopArguments } from "../pop-arguments.ts";
-import type { ShardFacts } from "../shard-facts.ts";
 import { type Conditional, runInstead, unconditional } from "./conditions.ts";
 import { integerReply } from "./encoded-replies.ts";
 import type { FoundCall } from "./named-keys.ts";
@@ -33,12 +36,24 @@ export function isWellFormedPop({ type, countAt }: PopForm, args: readonly strin
   );
 }
 
-/** The sharding metadata of a pop command. */
+/** The metadata that the pops from several keys have in common. */
 export function popFacts(
   type: PopForm["type"],
   countAt: number,
-): Pick<ShardFacts, "conditional" | "pop" | "replayOn"> {
-  return { pop: { type, countAt }, conditional: popping, replayOn: popOfKey };
+): Pick<DataCommand, "conditional" | "findsNothing" | "pop" | "replayOn"> {
+  const findsNothing = (keyspace: Keyspace, dbIndex: number, args: Arguments): boolean => {
+    const count = countAt === 0 ? args.length - 2 : (parseSafeInteger(args[countAt]!) ?? 0);
+    if (count < 1 || countAt + count >= args.length) return false;
+    for (let at = countAt + 1; at <= countAt + count; at++)
+      if (keyspace.db(dbIndex).isStored(args[at]!)) return false;
+    return true;
+  };
+  return { pop: { type, countAt }, conditional: popping, findsNothing, replayOn: popOfKey };
+}
+
+/** `DataCommand.findsNothing` for a command that takes from its first key alone. */
+export function lacksFirstKey(keyspace: Keyspace, dbIndex: number, args: Arguments): boolean {
+  return !keyspace.db(dbIndex).isStored(args[1]!);
 }
 
 function popping(call: FoundCall, layout: Layout): Conditional {

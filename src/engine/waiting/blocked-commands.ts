@@ -119,6 +119,8 @@ export class BlockedCommands {
     const { wait, dbIndex, caller } = waiter;
     const found = this.commands.lookup(wait.args);
     if (found.kind === "error" || found.command.scope !== "data") return;
+    // A pop that is not in the log must take nothing: its client's node sends it again.
+    if (!waiter.isShared && found.isWrite) return this.#drop(waiter);
     const denial = found.isForNodes ? null : denialOfWaiter(this.keyspace, this.commands, waiter, found);
     if (denial !== null) {
       this.#events.denied(waiter.id, { context: "toplevel", denial, found, args: wait.args });

@@ -167,7 +167,7 @@ export class FollowerReads {
     if (answer === null || stateMachine.appliedIndex < answer.index || !stateMachine.isLoaded) return;
     const due = new Set(reads.whoReadsDueKeys(this.#asked, answer.wallMs));
     for (let at = 0; at < this.#asked.length; at++)
-      if (this.#isForLeader(this.#asked[at]!)) due.add(this.#asked[at]!.requester);
+      if (this.#isForLeader(this.#asked[at]!, answer)) due.add(this.#asked[at]!.requester);
     if (due.size > 0) this.#takeBack(due);
     while (this.#asked.length > 0 && this.#answer === answer) {
       const requests = this.#asked;
@@ -185,8 +185,10 @@ export class FollowerReads {
   }
 
   /** A read is routed again if its slot has gone or shards have joined meanwhile. For a locked key or an index that is behind, the leader waits. */
-  #isForLeader(read: Request): boolean {
+  #isForLeader(read: Request, { hasSeenTimes }: ReadIndexAnswer): boolean {
     const { indexing, replica, sharding } = this.#member;
+    if (hasSeenTimes === true && (read.command.showsSeenTimes ?? read.command.runsOthers) === true)
+      return true;
     if (sharding.isElsewhere(read) || sharding.isMisrouted(read)) return true;
     return replica.stateMachine.isLocked(read) || indexing.isBehindFor(read);
   }

@@ -17,6 +17,7 @@ interface OpenQuestion {
   /** What was committed then. */
   readonly index: LogIndex;
   readonly term: Term;
+  readonly hasSeenTimes: boolean;
 }
 
 interface Confirming extends Pick<OpenQuestion, "ledTerm" | "round"> {
@@ -63,6 +64,7 @@ export class ReadIndexService {
       ledTerm: raft.currentTerm,
       index,
       term: raft.termAt(index),
+      hasSeenTimes: !replica.stateMachine.keyspace.seenTimes.isEmpty,
     };
     if (round <= raft.confirmedRound) this.#answer(question);
     else {
@@ -110,9 +112,10 @@ export class ReadIndexService {
     if (!limits.eviction.wait(question.index, evicted)) this.#send(question);
   }
 
-  #send({ session, number, index, term }: OpenQuestion): void {
+  #send({ session, number, index, term, hasSeenTimes }: OpenQuestion): void {
     const wallMs = Math.floor(this.#clock.wallMs());
-    this.#member.transport.sendReadIndexAnswer(session, { number, index, term, wallMs });
+    const answer = { number, index, term, wallMs };
+    this.#member.transport.sendReadIndexAnswer(session, hasSeenTimes ? { ...answer, hasSeenTimes } : answer);
   }
 
   #refuse(session: ProxySession, number: number): void {

@@ -94,6 +94,7 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
       answers.forget(requester);
       member.replica.forget(requester);
     },
+    logAsReturned: (origin) => member.replica.pops.logAsReturned(origin),
     unblock: (requester, how, done) => member.unblock(requester, how, done),
     submitRead: (request) => member.replica.submitRead(request),
     submitWrite: (request) => member.replica.submitWrite(request),

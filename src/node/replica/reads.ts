@@ -28,6 +28,7 @@ import { readBegan, readEnded } from "../../engine/requests/pending-work.ts";
 import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 import { OpenQueries, type OpenQueriesOptions } from "./open-queries.ts";
 import { ReadPrefetch, type ReadPrefetchOptions } from "./read-prefetch.ts";
+import { ReadTimeouts } from "./read-timeouts.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
@@ -77,6 +78,7 @@ export class Reads {
   #isAnsweringAtOnce = false;
   readonly #readOptions = { nowMs: 0.5, noTouch: false, user: "" };
   readonly #roundWatch: RoundWatch;
+  readonly #timeouts: ReadTimeouts;
   readonly #wake: () => void;
   /** How long reads may still be answered as they come, until the next turn. */
   #atOnceMs = atOnceMsMax;
@@ -100,6 +102,7 @@ export class Reads {
     this.prefetch = new ReadPrefetch(options);
     this.proof = readProofOf(options);
     this.#roundWatch = options.roundWatch;
+    this.#timeouts = new ReadTimeouts({ ...options, reads: this });
     this.#wake = options.wake;
   }
 
@@ -108,9 +111,22 @@ export class Reads {
     if (round > this.#confirmedRound) this.#confirmedRound = round;
   }
 
+  /** Joins the round that confirms a read which arrives now; null if this node cannot serve. Its messages leave with the next `Ready`. */
+  requestRound(): number | null {
+    const round = this.#raft.canServe
+      ? requestRead(this.#raft, this.proof(), this.#clock.monotonicMs())
+      : null;
+    if (round !== null && !this.isConfirmed(round)) this.#roundWatch.begin();
+    return round;
+  }
+
+  isConfirmed(round: number): boolean {
+    return round <= this.#confirmedRound;
+  }
+
   /** Reads have started that are not answered yet. */
   get isWaiting(): boolean {
-    return !this.#queue.isEmpty || !this.#withoutRound.isEmpty;
+    return !this.#queue.isEmpty || !this.#withoutRound.isEmpty || this.#timeouts.isWaiting;
   }
 
   /**
@@ -149,6 +165,7 @@ export class Reads {
   start(writable: boolean): void {
     this.#writable = writable;
     this.#atOnceMs = atOnceMsMax;
+    this.#timeouts.start();
     if (!this.#intake.hasReads) return;
     const arrivedMs = this.#clock.wallMs();
     const unready = this.prefetch.unready(this.#intake.reads);
@@ -218,7 +235,8 @@ export class Reads {
     this.waitsForClock = false;
     this.#takeBackLocked();
     const hasAnswered = this.#answerFrom(this.#withoutRound, stillError);
-    return this.#answerFrom(this.#queue, stillError) || hasAnswered;
+    const hasAnsweredRound = this.#answerFrom(this.#queue, stillError);
+    return this.#timeouts.answer() || hasAnswered || hasAnsweredRound;
   }
 
   #answerFrom(queue: ReadQueue, stillError: () => string): boolean {
@@ -349,6 +367,7 @@ export class Reads {
   /** This node no longer leads: all reads are handed back to their requesters, and rounds start over. */
   takeBackAll(): void {
     this.#confirmedRound = 0;
+    this.#timeouts.deposed();
     for (const batch of [...this.#withoutRound.takeAll(), ...this.#queue.takeAll()]) takeBack(batch.requests);
     takeBack(this.#intake.takeReads());
   }

@@ -43,7 +43,8 @@ import { RoundWatch } from "../requests/round-watch.ts";
 import type { LoadedState } from "./state-loader.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { SyncStatistics } from "./sync-statistics.ts";
-import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
+import { DeferredPops } from "./deferred-pops.ts";
+import { isClockDue } from "./due-clock.ts";
 
 /** Longest stretch of applying before other work gets its turn, but for one long command; the second while a leader waits for a sync. */
 const applySliceMs = 10;
@@ -55,6 +56,7 @@ export class Replica {
   readonly stateMachine: StateMachine;
   readonly guard: ApplyGuard;
   readonly reads: Reads;
+  readonly pops: DeferredPops;
   readonly roundWatch: RoundWatch;
   readonly sync: LogSync;
   readonly syncs: SyncStatistics;
@@ -133,16 +135,14 @@ export class Replica {
     };
     const { roundWatch, time } = this;
     this.reads = new Reads({ ...options, intake: this.#intake, roundWatch, time, wake, fetched });
+    const parts = { intake: this.#intake, fullness: this.#fullness, reads: this.reads, time, wake };
+    this.pops = new DeferredPops({ ...options, ...parts });
     this.#proposer = new Proposer({
       ...options,
-      intake: this.#intake,
+      ...parts,
       groupCommit: this.groupCommit,
-      fullness: this.#fullness,
-      reads: this.reads,
-      time: this.time,
       reserve: (bodyBytes) => this.#ask((room) => room.admits(bodyBytes)) === true,
       handleReady: () => this.#handleReady(),
-      wake,
     });
     this.#runner = new EntryRunner({
       ...options,
@@ -248,9 +248,9 @@ export class Replica {
   submitWrite(request: Request): boolean {
     if (this.#pipelinedBytesMax < Infinity && this.#exceedsPipeline(request)) return false;
     const { refusesWrites } = this.#fullness;
-    const isTaken = refusesWrites ? this.#fullness.refuse(request) : this.#intake.addWrite(request);
-    if (!isTaken) return false;
-    if (!refusesWrites) this.groupCommit.gathered(request.requester);
+    if (this.pops.take(request)) this.groupCommit.hasReturned(request.requester);
+    else if (!(refusesWrites ? this.#fullness.refuse(request) : this.#intake.addWrite(request))) return false;
+    else if (!refusesWrites) this.groupCommit.gathered(request.requester);
     this.#schedule();
     return true;
   }
@@ -267,6 +267,7 @@ export class Replica {
 
   /** Takes a read, on a leader that can serve. */
   submitRead(request: Request): void {
+    this.pops.logOf(request.requester);
     this.#intake.addRead(request);
     this.#schedule();
   }
@@ -342,6 +343,7 @@ export class Replica {
   /** Whether anything waits here that a turn might take further, though the core has no news. */
   get #hasWaiting(): boolean {
     const intake = this.#intake;
+    if (this.pops.isWaiting) return true;
     return !intake.isBatchEmpty || intake.hasReads || this.reads.isWaiting || this.#fullness.refusesWrites;
   }
 
@@ -421,13 +423,15 @@ export class Replica {
     const { lastIndex } = this.log;
     const { appliedIndex } = this.stateMachine;
     this.#proposer.flush();
+    this.pops.start();
     this.#handleReady();
     this.#applier.prefetch();
     if (this.#stopped) return;
     this.sync.begin();
     this.#apply();
     // Reads that had to wait for those before them may start now.
-    const hasAnswered = this.reads.answer(this.#fullness.error);
+    const hasPopped = this.pops.run();
+    const hasAnswered = this.reads.answer(this.#fullness.error) || hasPopped;
     if (this.reads.isBehind || (hasAnswered && this.#intake.hasReads)) this.#schedule();
     // The turn in which a new entry commits does this.
     const hasOnlyProposed =
@@ -439,13 +443,7 @@ export class Replica {
 
   /** Once the earliest deadline has passed, moves the replicated clock, also when nobody writes. True if it shall move. */
   #expireDueKeys(): boolean {
-    if (!this.raft.canServe || this.pendingProposals > 0 || this.#fullness.refusesWrites) return false;
-    if (!this.stateMachine.isLoaded || this.guard.halt !== null) return false;
-    const { keyspace, nextDeadlineMs } = this.stateMachine;
-    const nowMs = this.time.nowMs();
-    const isStopped = (): boolean => isExpiryPaused(keyspace, nowMs) || keyspace.isExpiryBlocked;
-    const isWanted = (): boolean => this.reads.waitsForClock || keyspace.waiters.nextDeadlineMs <= nowMs;
-    const isDue = nextDeadlineMs <= nowMs && (!isStopped() || isWanted());
+    const isDue = !this.#fullness.refusesWrites && isClockDue(this);
     if (isDue) this.#intake.requestClock();
     return isDue;
   }
@@ -548,6 +546,7 @@ export class Replica {
     // What was not proposed can be done again; what was has an outcome that only the log will tell.
     this.reads.takeBackAll();
     this.stateMachine.dropReads();
+    this.pops.deposed();
     this.#proposer.deposed();
     this.#takeBackBlocked();
   }
@@ -587,11 +586,13 @@ export class Replica {
 
   /** The requester has gone: what it waits for is to go to somebody else. */
   forget(requester: Requester): void {
+    this.pops.forget(requester);
     if (this.#blocked.count > 0) this.unblock(requester, "drop", () => undefined);
   }
 
   /** Ends the waiting of a requester; see `BlockedRequests.unblock`. */
   unblock(requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void): void {
+    if (how !== "drop" && this.pops.afterLogging(requester, () => this.unblock(requester, how, done))) return;
     const endRead = (waiterId: number): boolean => this.stateMachine.endRead(waiterId, how);
     const submitWrite = (request: Request): boolean => this.submitWrite(request);
     this.#blocked.unblock(requester, how, { endRead, submitWrite }, done);

@@ -29,11 +29,15 @@ export interface Enders {
 export class BlockedRequests implements WaitingAnswers {
   /** Is told what becomes of waiters that have no request here. */
   readonly kept = new KeptReplies();
+  /** Is told when a request that is blocked on this node alone stops waiting. */
+  readEnded: (requester: Requester) => void = () => undefined;
   readonly #requests = new Map<number, Request>();
   /** When each began to wait, on the monotonic clock: the cluster's time may stand still without a majority. */
   readonly #sinceMs = new Map<number, number>();
   /** The number under which a client's request waits, one at a time. */
   readonly #waiterIds = new Map<Requester, number>();
+  /** How many of the logged requests would move an element to a key of this name. */
+  readonly #destinations = new Map<string, number>();
   /** Requesters that have gone while the log took no entry that says so: what they wait for would still be given to them. */
   #gone: Requester[] = [];
   /** When a leader was last known, or nobody waited. */
@@ -63,7 +67,21 @@ export class BlockedRequests implements WaitingAnswers {
     this.#requests.set(waiterId, request);
     this.#sinceMs.set(waiterId, this.#clock.monotonicMs());
     this.#waiterIds.set(request.requester, waiterId);
+    if (waiterId > 0) this.#countDestination(request, 1);
     request.requester.waits?.(request, waiterId);
+  }
+
+  /** Whether a write to another key may serve a logged request that then pushes to a key of this name. */
+  isDestination(key: string): boolean {
+    return this.#destinations.has(key);
+  }
+
+  #countDestination({ args, command }: Request, change: 1 | -1): void {
+    const [, source, destination = ""] = args;
+    if (command.movedEnds === undefined || destination === source) return;
+    const count = (this.#destinations.get(destination) ?? 0) + change;
+    if (count > 0) this.#destinations.set(destination, count);
+    else this.#destinations.delete(destination);
   }
 
   /** Somebody else has answered the request. */
@@ -234,6 +252,8 @@ export class BlockedRequests implements WaitingAnswers {
     this.#requests.delete(waiterId);
     this.#sinceMs.delete(waiterId);
     this.#waiterIds.delete(request.requester);
+    if (waiterId > 0) this.#countDestination(request, -1);
+    else this.readEnded(request.requester);
     return request;
   }
 

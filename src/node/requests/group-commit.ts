@@ -79,6 +79,11 @@ export class GroupCommit {
     requester.batchNumber = this.#batchNumber;
   }
 
+  /** The requester has sent a write that does not join the batch, so the batch need not wait for it. */
+  hasReturned(requester: Requester): void {
+    if (this.#batchNumber - requester.batchNumber === 1) this.#returnedCount++;
+  }
+
   /** Of the batch that is being gathered; see `Requester.batchNumber`. */
   get batchNumber(): number {
     return this.#batchNumber;

@@ -337,7 +337,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
   }
 
   waits(request: Request): void {
-    this.account.waits(request);
+    if (!this.wait.isForKeys) this.account.waits(request);
     this.wait.forKeys();
     this.connection.blocked();
   }

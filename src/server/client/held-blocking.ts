@@ -1,6 +1,6 @@
 // How long a command is held while no node can execute it. Under `standalone yes`, a blocking command is held until its own timeout.
 
-import { timeoutMsOf } from "../../engine/requests/call-timeout.ts";
+import { argsWithTimeout, timeoutMsOf } from "../../engine/requests/call-timeout.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import { BlockingCall } from "./blocking-call.ts";
 import type { Client } from "./client.ts";
@@ -35,11 +35,8 @@ export function beginBlocking(client: Client, call: HeldCall, nowMs: number): Bl
 
 /** The arguments of a call that has been held or returned: a blocking command waits only for the rest of its time. */
 export function argsWithRest(client: Client, call: HeldCall, nowMs: number): readonly string[] {
-  const { args, command } = call;
   const restMs = (blockingOf(client, call)?.deadlineMs ?? Infinity) - nowMs;
-  if (restMs === Infinity) return args;
-  const { at, unitMs } = command.timeoutOf!(args);
-  return args.with(at, String(Math.max(1, Math.ceil(restMs)) / unitMs));
+  return restMs === Infinity ? call.args : argsWithTimeout(call, restMs);
 }
 
 /** As `timeoutMsOf`; null too if `standalone yes` does not apply. */

@@ -108,6 +108,8 @@ test("CLIENT UNBLOCK of a command that may have taken an element waits for the o
     reading,
     ...["BRPOP empty 0", "BRPOP full 0"].map((line) => new Worker(world, leader, line)),
   ];
+  // A write to its key puts the pop into the log.
+  new Talk(world, leader.name).send("DEL empty");
   world.run(2000);
   for (const worker of workers) worker.unblock("ERROR");
   world.run(4000);

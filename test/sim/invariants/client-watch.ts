@@ -13,6 +13,7 @@ import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { StringRequestParser } from "../../support/string-parser.ts";
 import { noPins } from "../../../src/shard-state/pins.ts";
+import { textOf } from "../world/virtual-client.ts";
 import type { ClientTap } from "../world/virtual-network.ts";
 import type { VirtualEnd } from "../world/virtual-stream.ts";
 import type { ReferenceState } from "./reference-state.ts";
@@ -109,8 +110,25 @@ export class ClientWatch implements ClientTap {
         this.#options.nodeOn(end.host);
         this.#options.electionAnswered(end.host);
       }
-      if (isResult(reply) && !this.#isUnblocked(asked, reply, end.host)) this.#judge(asked, end.host);
+      if (isResult(reply) && !this.#isUnblocked(asked, reply, end.host))
+        this.#judge(this.#asAnswered(asked, reply), end.host);
     }
+  }
+
+  /** A pop that has found nothing need not be in the log. It is a read, which is judged here if the client's own node leads. */
+  #asAnswered(asked: Asked, reply: ReplyValue): Asked {
+    const found = asked.kind === "write" && isEmpty(reply) ? this.#options.commands.lookup(asked.args) : null;
+    if (
+      found?.kind !== "command" ||
+      found.command.scope !== "data" ||
+      found.command.findsNothing === undefined
+    )
+      return asked;
+    const raft = asked.node?.member.raft;
+    return {
+      ...asked,
+      kind: raft?.role === "leader" && raft.currentTerm === asked.ledTerm ? "read" : "other",
+    };
   }
 
   /** The nil of a blocking command that CLIENT UNBLOCK has ended does not say that the command has run. */
@@ -290,4 +308,8 @@ function newConversation(): Conversation {
 /** Whether the reply says that the command was executed. */
 function isResult(reply: ReplyValue): boolean {
   return reply.kind !== "error" && !(reply.kind === "simple" && reply.text === "QUEUED");
+}
+
+function isEmpty(reply: ReplyValue): boolean {
+  return ["(nil)", "[]", "0"].includes(textOf(reply)) && reply.kind !== "bulk";
 }

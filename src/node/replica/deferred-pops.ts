@@ -1,0 +1,288 @@
+// Keeps the pops of idle workers out of a leader's log. A write that finds nothing to take (`DataCommand.findsNothing`) is deferred, and runs
+// as a read instead. Until it is answered it has had no effect, so it can still be logged at any time:
+//
+//   submitted ──► the earlier writes are applied ──► runs as a read ──► answered, after a round of heartbeats
+//       │                     │                            └──────────► blocked on this node alone, like XREAD (read-timeouts.ts)
+//       └─────────────────────┴────────────────────────────────┴──────► logged, before a write that may use its keys
+//
+// So the log has every blocked client before the write that serves it, in the order of arrival. docs/internals/safety.md has the argument.
+
+import { argumentsOf, givenIn } from "../../base/argument-views.ts";
+import type { Clock } from "../../base/clock.ts";
+import { orCorrupt } from "../../base/corrupt-value.ts";
+import { unblockCommand } from "../../commands/waiting/unblock.ts";
+import { keysOf } from "../../engine/keys-of.ts";
+import { needsMemory } from "../../engine/limits/memory-guard.ts";
+import { timeoutMsOf } from "../../engine/requests/call-timeout.ts";
+import { ownWrite } from "../../engine/requests/own-call.ts";
+import { pendingHere, readBegan, readEnded } from "../../engine/requests/pending-work.ts";
+import type { PassedFrom, Request, Requester } from "../../engine/requests/request.ts";
+import { allKeysOf } from "../../engine/slots/confined-calls.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
+import { argsForTheRest } from "../../keyspace/waiters.ts";
+import type { Raft } from "../../raft/raft.ts";
+import type { BlockedRequests } from "../requests/blocked-requests.ts";
+import type { Intake } from "../requests/intake.ts";
+import { DeferredPop, PopIndex } from "../requests/pop-index.ts";
+import type { Fullness } from "./fullness.ts";
+import type { LogTime } from "./log-time.ts";
+import type { Reads } from "./reads.ts";
+import { SeenTimeWriter } from "./seen-time-writer.ts";
+import type { StateMachine } from "./state-machine.ts";
+
+export interface DeferredPopsOptions {
+  readonly blocked: BlockedRequests;
+  readonly clock: Clock;
+  readonly commands: CommandTable;
+  readonly fullness: Pick<Fullness, "refusesWrites">;
+  readonly intake: Intake;
+  readonly raft: Pick<Raft, "lastIndex">;
+  readonly reads: Reads;
+  readonly stateMachine: StateMachine;
+  readonly time: LogTime;
+  /** Asks for a turn. */
+  readonly wake: () => void;
+}
+
+/**
+ * After so many other writes, all pops join the log. If the writes came within `busyMs`, none is deferred for as long again: a busy log
+ * gains little, and each write would have to look up its keys.
+ */
+const passingWritesMax = 256;
+const busyMs = 1000;
+/**
+ * A forwarded pop with a longer timeout is logged with the next write of any key. If the leader is lost, the sender must learn that the pop
+ * was not executed, and a replica cannot tell that of the time before its snapshot (forwarding/kept-replies.ts).
+ */
+const forwardedTimeoutMsMax = 10_000;
+
+const noOperation: readonly string[] = [unblockCommand.name, "0", "drop"];
+
+/** One for each replica. A write costs O(its keys) while a pop or a seen-time is deferred, and otherwise nothing. */
+export class DeferredPops {
+  readonly #options: DeferredPopsOptions;
+  readonly #pops = new PopIndex();
+  /** Those that have not run yet, and the forwarded ones with long timeouts; each in the order of arrival. */
+  readonly #new = new Set<DeferredPop>();
+  readonly #longForwarded = new Set<DeferredPop>();
+  readonly #seenTimes: SeenTimeWriter;
+  /** The requesters that were told that they are blocked before their pop was logged. */
+  readonly #blockedEarly = new WeakSet<Requester>();
+  /** See `logAsReturned`. */
+  #returned: PassedFrom[] = [];
+  #passingCount = 0;
+  #passingSinceMs = 0;
+  /** On the monotonic clock; 0 while the log is not busy. */
+  #busyUntilMs = 0;
+
+  constructor(options: DeferredPopsOptions) {
+    this.#options = options;
+    this.#seenTimes = new SeenTimeWriter(options);
+    options.blocked.readEnded = (requester) => this.#remove(this.#pops.of(requester));
+  }
+
+  /** A turn may take some pop further. */
+  get isWaiting(): boolean {
+    return this.#new.size > 0;
+  }
+
+  /** Takes a write if it can be deferred. Otherwise logs what must precede it, and returns false. */
+  take(request: Request): boolean {
+    this.logOf(request.requester);
+    request.isDeferred = request.command.findsNothing !== undefined && this.#mayDefer(request);
+    if (request.isDeferred) this.#defer(request);
+    else if (this.#pops.size > 0 || this.#seenTimes.isDeferred) this.#logBefore(request);
+    return request.isDeferred;
+  }
+
+  /** Logs the requester's pop, if it has one, so that its next request can follow. */
+  logOf(requester: Requester): void {
+    const pop = this.#pops.size === 0 ? undefined : this.#pops.of(requester);
+    if (pop !== undefined) this.#logConnected(pop.keys);
+  }
+
+  /** The requester has gone. A pop that has not run yet goes the way of any write. */
+  forget(requester: Requester): void {
+    if (this.#pops.of(requester)?.waiterId === 0) this.logOf(requester);
+  }
+
+  /** If the requester's blocked pop is on its way into the log: calls `then` once it has been applied, and returns true. */
+  afterLogging(requester: Requester, then: () => void): boolean {
+    const { blocked, intake, wake } = this.#options;
+    if (requester.pendingWrites === 0 || blocked.waiterIdOf(requester) !== 0) return false;
+    if (!this.#blockedEarly.delete(requester)) return false;
+    intake.addWrite(ownWrite(unblockCommand, noOperation, then));
+    wake();
+    return true;
+  }
+
+  /** A follower's link is lost, perhaps with the end of a pop that was never logged. It learns from the log that it can send the pop again. */
+  logAsReturned(origin: PassedFrom): void {
+    this.#returned.push(origin);
+    this.#options.wake();
+  }
+
+  /** To be called in each turn, right after writes were proposed. */
+  start(): void {
+    const { fullness, intake, raft, reads } = this.#options;
+    if (this.#new.size > 0) {
+      for (const pop of this.#new) {
+        if (intake.isBatchEmpty) pop.index ??= raft.lastIndex;
+        pop.round ??= reads.requestRound();
+        // The writes before it may never be applied, and it gets their error.
+        if (pop.round === null || fullness.refusesWrites) this.#logConnected(pop.keys);
+      }
+    }
+    if (this.#returned.length > 0 && intake.isBatchEmpty) this.#logReturned();
+    this.#seenTimes.poll();
+  }
+
+  /** Runs the pops whose turn has come. To be called between commands. True if any has run. */
+  run(): boolean {
+    if (this.#new.size === 0) return false;
+    const { reads, stateMachine } = this.#options;
+    let hasRun = false;
+    for (const pop of this.#new) {
+      if ((pop.index ?? Infinity) > stateMachine.appliedIndex) break;
+      if (!reads.isConfirmed(pop.round ?? Infinity)) continue;
+      if (this.#mayRunAsRead(pop)) this.#runAsRead(pop);
+      else this.#logConnected(pop.keys);
+      hasRun = true;
+    }
+    return hasRun;
+  }
+
+  /** This node no longer leads, and has dropped its blocked reads: hands back the remaining pops. */
+  deposed(): void {
+    this.#returned = [];
+    this.#options.stateMachine.keyspace.seenTimes.clear();
+    for (const pop of [...this.#new]) {
+      this.#remove(pop);
+      readEnded(pop.request.requester);
+      pop.request.requester.takeBack(pop.request);
+    }
+  }
+
+  // ── Deferring ───────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** Only a guess, because earlier writes may be unapplied, and a command may be running. */
+  #mayDefer(request: Request): boolean {
+    const { clock, fullness, stateMachine } = this.#options;
+    const { requester, returnable } = request;
+    if (pendingHere(requester) > 0 || returnable !== "no" || requester.needsLoggedPops === true) return false;
+    if (this.#busyUntilMs > 0 && clock.monotonicMs() < this.#busyUntilMs) return false;
+    this.#busyUntilMs = 0;
+    return stateMachine.keyspace.rules.defersPops && !fullness.refusesWrites && this.#findsNothing(request);
+  }
+
+  #findsNothing(request: Request): boolean {
+    const { keyspace } = this.#options.stateMachine;
+    return request.command.findsNothing!(keyspace, request.dbIndex, argumentsOf(givenIn(request)));
+  }
+
+  #defer(request: Request): void {
+    request.keepOnlyStrings();
+    const { args, command, origin, requester } = request;
+    const keys = keysOf(command, args).map((at) => args[at]!);
+    const pop = new DeferredPop(request, keys);
+    // A blocking one is confirmed when its time is up.
+    if (command.waits?.(args) === true) pop.round = 0;
+    readBegan(requester);
+    this.#pops.add(pop);
+    this.#new.add(pop);
+    if (origin !== null && (timeoutMsOf(request) ?? 0) > forwardedTimeoutMsMax) this.#longForwarded.add(pop);
+  }
+
+  /** False also where a logged command may be refused, or a write could serve it without naming its keys. */
+  #mayRunAsRead({ keys, request }: DeferredPop): boolean {
+    const { blocked, clock, stateMachine } = this.#options;
+    const { isLoaded, keyspace } = stateMachine;
+    if (!isLoaded || keyspace.following !== null || keyspace.hasLostKeys) return false;
+    if ((keyspace.shard?.outgoingMigrations.size ?? 0) > 0 || stateMachine.isLocked(request)) return false;
+    if (needsMemory(request) && isOutOfMemory(keyspace, keyspace.limits)) return false;
+    const nowMs = clock.wallMs();
+    if (keys.some((key) => keyspace.isExpiredAt(request.dbIndex, key, nowMs))) return false;
+    const sources = request.command.movedEnds === undefined ? keys : keys.slice(0, 1);
+    if (sources.some((key) => blocked.isDestination(key))) return false;
+    return orCorrupt(() => this.#findsNothing(request)) === true;
+  }
+
+  #runAsRead(pop: DeferredPop): void {
+    const { blocked, clock, reads, stateMachine } = this.#options;
+    const { request } = pop;
+    const { requester } = request;
+    this.#new.delete(pop);
+    const startMs = clock.monotonicMs();
+    pop.waiterId = reads.run(request, clock.wallMs());
+    request.tookMs = clock.monotonicMs() - startMs;
+    if (pop.waiterId === 0) {
+      this.#remove(pop);
+      readEnded(requester);
+      return requester.answered(request);
+    }
+    blocked.add(pop.waiterId, request);
+    if (requester.isClosed) stateMachine.endRead(pop.waiterId, "drop");
+  }
+
+  #remove(pop: DeferredPop | undefined): void {
+    if (pop === undefined) return;
+    this.#pops.delete(pop);
+    this.#new.delete(pop);
+    this.#longForwarded.delete(pop);
+  }
+
+  // ── Logging ─────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  #logBefore(write: Request): void {
+    const { clock, commands, fullness } = this.#options;
+    // It is about to be refused.
+    if (fullness.refusesWrites) return;
+    const nowMs = clock.monotonicMs();
+    if (this.#passingCount++ === 0) this.#passingSinceMs = nowMs;
+    const isFull = this.#passingCount === passingWritesMax;
+    if (isFull) this.#passingCount = 0;
+    if (isFull && nowMs - this.#passingSinceMs < busyMs) this.#busyUntilMs = nowMs + busyMs;
+    const keys = isFull ? null : allKeysOf(commands, write);
+    this.#seenTimes.log(keys);
+    if (keys === null) return this.#log(this.#pops.all());
+    this.#logConnected(keys);
+    for (const pop of this.#longForwarded) this.#logConnected(pop.keys);
+  }
+
+  #logConnected(keys: readonly string[]): void {
+    this.#log(this.#pops.connectedTo(keys));
+  }
+
+  #log(pops: readonly DeferredPop[]): void {
+    const { blocked, intake, stateMachine, time, wake } = this.#options;
+    const { waiters } = stateMachine.keyspace;
+    for (const pop of pops) {
+      const { request, waiterId } = pop;
+      const waiter = waiters.get(waiterId);
+      this.#remove(pop);
+      if (waiter !== undefined) {
+        request.args = argsForTheRest(waiter.wait, time.nowMs());
+        waiters.remove(waiter);
+        blocked.release(waiterId);
+        this.#blockedEarly.add(request.requester);
+      }
+      request.isDeferred = false;
+      readEnded(request.requester);
+      intake.addWrite(request);
+      wake();
+    }
+  }
+
+  /** Every replica returns a command unexecuted that continues a sequence before the entry has begun one (`Call.returnable`). */
+  #logReturned(): void {
+    const { intake, wake } = this.#options;
+    for (const origin of this.#returned.splice(0)) {
+      const request = ownWrite(unblockCommand, noOperation, () => undefined);
+      request.origin = origin;
+      request.returnable = "next";
+      intake.addWrite(request);
+    }
+    wake();
+  }
+}

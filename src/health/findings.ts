@@ -114,19 +114,18 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (away.some(isEmptyNode)) return [majorityEmptied(text, away, nodes)];
   const heard = away.filter((node) => isHeardByOthers(node, nodes));
   const stopped = away.filter((node) => !heard.includes(node));
-  if (members.length - stopped.length >= majority) {
-    const advice = `Other members hear ${addressesOf(heard)}, so enough nodes run. Check the network, and the addresses that the nodes announce. No data is lost.${busyHint(heard)}`;
-    // Manual: `There is no majority` Start the missing nodes, or check the network if they run. If they are lost for good, see [recovery](repair.md#lose-a-majority-for-good).
-    return [{ severity: "down", text, advice, command: "" }];
-  }
+  const areEnoughRunning = members.length - stopped.length >= majority;
   const isWitnessLeft =
     nodes.some(({ isWitness }) => isWitness) && nodes.every(({ isAway, isWitness }) => isAway || isWitness);
   return [
     {
+      // Manual: `There is no majority` Start the missing nodes, or check the network if they run. If they are lost for good, see [recovery](repair.md#lose-a-majority-for-good).
       severity: "down",
       text,
-      advice: `Start ${addressesOf(stopped)}, or restore network connectivity. No data is lost. ${isWitnessLeft ? restoreAdvice : recoverAdvice}${busyHint(away)}`,
-      command: "systemctl start vlot",
+      advice: areEnoughRunning
+        ? `Other members hear ${addressesOf(heard)}, so enough nodes run. Check the network, and the addresses that the nodes announce. No data is lost.${busyHint(heard)}`
+        : `Start ${addressesOf(stopped)}, or restore network connectivity. No data is lost. ${isWitnessLeft ? restoreAdvice : recoverAdvice}${busyHint(away)}`,
+      command: areEnoughRunning ? "" : "systemctl start vlot",
     },
   ];
 }

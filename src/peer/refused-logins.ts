@@ -11,6 +11,7 @@ const credentialErrors = [
   linkErrors.notEncrypted,
 ];
 
+/** The user is unknown, has another password, or lacks a permission. */
 export function isRefusedUser(failure: string): boolean {
   return /^(WRONGPASS|NOAUTH|NOPERM) /.test(failure);
 }

@@ -55,7 +55,11 @@ export const rooms: Readonly<Record<string, Room>> = {
   config: { rooms: ["base", ...platform], modules: ["minimist", "node:fs", "node:path"] },
   raft: { rooms: ["base"], modules: [] },
   storage: { rooms: ["base", ...platform, "raft/types.ts"], modules: ["msgpackr/pack", "node:*"] },
-  peer: { rooms: ["base", ...platform, "tls", "raft/types.ts"], modules: ["msgpackr/pack", "bun", "node:*"] },
+  peer: {
+    // A link begins as a client's connection, so it can get these error replies.
+    rooms: ["base", ...platform, "tls", "raft/types.ts", "resp/gateway-errors.ts", "resp/link-errors.ts"],
+    modules: ["msgpackr/pack", "bun", "node:*"],
+  },
   // The runtime has certificates and handshakes.
   tls: { rooms: ["base", "config", "platform/own-addresses.ts"], modules: ["bun", "node:*"] },
   resp: { rooms: ["base"], modules: [] },

@@ -172,7 +172,7 @@ export class RemoteShardProxy {
   }
 
   /** To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { config } = this.#options;
     this.#origin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
   }

@@ -57,7 +57,7 @@ export class UnheardAnswers {
   }
 
   /** Retries the waiting calls; to be called periodically. */
-  retry(): void {
+  tick(): void {
     for (const requeued of this.#waiting.splice(0)) this.#submit(requeued);
   }
 

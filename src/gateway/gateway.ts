@@ -196,8 +196,8 @@ export class Gateway implements Forwarder {
     const { clock, config, events } = this.#options;
     this.links.update();
     this.links.remember();
-    this.proxy.poll();
-    this.#unheard.retry();
+    this.proxy.tick();
+    this.#unheard.tick();
     this.logins.poll();
     this.#tellStatus();
     events.changed(true);

@@ -148,9 +148,9 @@ export const snapshotProtections: readonly Protection[] = [
     title: "redisraft #449, #519: the leader's snapshot comes in while a node loads",
     edits: [
       {
-        file: "node/member/member-reactions.ts",
-        find: "    this.loading?.cancel();\n    member.valueRepair",
-        replace: "    member.valueRepair",
+        file: "node/member/own-snapshot.ts",
+        find: "    this.#loading?.cancel();\n    this.#undecodable",
+        replace: "    this.#undecodable",
       },
     ],
   },

@@ -33,7 +33,7 @@ function slowNode() {
   const holds = (...args) => indexing.holds({ ...commands.lookup(args), args, requester });
   const write = (count) => {
     for (let at = 0; at < count; at++) state.ask(["HSET", `doc:${at}`, "n", "1"]);
-    indexing.poll();
+    indexing.tick();
   };
   const finish = () => {
     while (clock.due.length > 0) clock.due.shift()();

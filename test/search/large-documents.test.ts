@@ -39,7 +39,7 @@ function slowNode(settings = []) {
     runWaitingQueries: () => runs.push("queries"),
   });
   const stepWhile = (condition) => {
-    for (indexing.poll(); due.length > 0 && condition();) due.shift()();
+    for (indexing.tick(); due.length > 0 && condition();) due.shift()();
   };
   const create = (name, prefix = "") => {
     state.ask(["FT.CREATE", name, "PREFIX", "1", prefix, "SCHEMA", "t", "TEXT", "NOSTEM"]);

@@ -72,8 +72,16 @@ export class Archiver {
     };
   }
 
-  /** Entries have been applied, the role has changed, or time has passed. Cheap. */
-  poll(): void {
+  applied(): void {
+    this.tick();
+  }
+
+  changed(): void {
+    this.tick();
+  }
+
+  /** Cheap. */
+  tick(): void {
     const { compactor, replica } = this.#options.member;
     const { raft, stateMachine } = replica;
     if (this.#isStopped || !stateMachine.isLoaded) return;

@@ -26,7 +26,7 @@ export class AbandonedMigrations {
   }
 
   /** To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { clock, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
     if (shard === null || shard.past.length === 0 || clock.monotonicMs() - this.#polledAtMs < pollIntervalMs)

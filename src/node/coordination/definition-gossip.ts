@@ -60,7 +60,7 @@ export class DefinitionGossip {
   }
 
   /** To be called after entries have been applied, and periodically. Cheap while all shards are up to date. */
-  poll(): void {
+  tick(): void {
     const { member } = this.#options;
     const { shard, editions } = member.replica.stateMachine.keyspace;
     if (shard === null || !member.rules.sharesDefinitions) return;
@@ -127,7 +127,7 @@ export class DefinitionGossip {
     this.#isBeginning = true;
     askAs(ownClientOf(member), commands, { args: [defineCommand.name, "begin"], dbIndex: 0 }, () => {
       clock.after(this.#beginBackoff.failed(), () => (this.#isBeginning = false));
-      clock.endOfTurn(() => this.poll());
+      clock.endOfTurn(() => this.tick());
     });
   }
 
@@ -146,7 +146,7 @@ export class DefinitionGossip {
       sync.hasOptions ||= answer !== null || failures.some(isOfOlderBuild);
       clock.after(sync.backoff.pauseAfter(sync.hasOptions), () => {
         sync.isBusy = false;
-        this.poll();
+        this.tick();
         synced();
       });
     });
@@ -167,7 +167,7 @@ export class DefinitionGossip {
       if (answer !== null || isOlder) this.#options.synced();
       clock.after(sync.isOlder ? olderRetryMs : sync.backoff.pauseAfter(answer !== null), () => {
         sync.isBusy = false;
-        this.poll();
+        this.tick();
       });
     });
   }
@@ -182,7 +182,7 @@ export class DefinitionGossip {
     );
     this.#options.clock.after(sync.backoff.failed(), () => {
       sync.isBusy = false;
-      this.poll();
+      this.tick();
     });
   }
 

@@ -58,7 +58,7 @@ export class LostShardWatch {
   }
 
   /** To be called after entries have been applied, and periodically. */
-  poll(): void {
+  tick(): void {
     const { clock, member } = this.#options;
     const shard = this.#shard;
     if (shard === null || !member.rules.takesOverShards) return;
@@ -109,7 +109,7 @@ export class LostShardWatch {
             this.#state = "lost";
             finish();
             this.#nextAskMs = 0;
-            return this.poll();
+            return this.tick();
           }
           const left = open.get(other);
           if (left === undefined) return;

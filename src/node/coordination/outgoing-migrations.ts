@@ -76,7 +76,7 @@ export class OutgoingMigrations {
   }
 
   /** To be called after entries have been applied, and periodically. Cheap while no slot is migrating. */
-  poll(): void {
+  tick(): void {
     const shard = this.#shard;
     if (shard === null || (shard.outgoingMigrations.size === 0 && this.#drivers.size === 0)) return;
     const { member } = this.#options;
@@ -188,7 +188,7 @@ export class OutgoingMigrations {
       this.#isConfirming = false;
       if (isConfirmed) this.#term = currentTerm;
       this.#seenRevision = -1;
-      this.#options.clock.after(this.#backoff.pauseAfter(isConfirmed), () => this.poll());
+      this.#options.clock.after(this.#backoff.pauseAfter(isConfirmed), () => this.tick());
     });
   }
 

@@ -61,7 +61,7 @@ export class ShardGossiper {
   }
 
   /** To be called after entries have been applied, and periodically. */
-  poll(): void {
+  tick(): void {
     const { member } = this.#options;
     const { level, shard } = member.replica.stateMachine.keyspace;
     if (shard === null || shard.remoteShards.size === 0 || shard.shardedClusterId === noShardedCluster)
@@ -119,7 +119,7 @@ export class ShardGossiper {
         sent.state = isDelivered ? state : "";
         this.#options.clock.after(sent.backoff.pauseAfter(isDelivered), () => {
           sent.isBusy = false;
-          this.poll();
+          this.tick();
         });
       });
     }

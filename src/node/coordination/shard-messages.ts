@@ -67,7 +67,7 @@ export class ShardMessages {
   }
 
   /** To be called after entries have been applied, and periodically. */
-  poll(): void {
+  tick(): void {
     this.#followLeadership();
     if (!this.#isHolding) return;
     this.#isHolding = false;
@@ -174,7 +174,7 @@ export class ShardMessages {
         const pauseMs = outbox.backoff.pauseAfter(!outbox.isSilent);
         if (pauseMs > 0) clock.after(pauseMs, () => this.#send(id));
         else this.#send(id);
-        this.poll();
+        this.tick();
       },
     );
   }

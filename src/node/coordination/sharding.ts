@@ -134,7 +134,7 @@ export class Sharding {
       keyspace: () => member.replica.stateMachine.keyspace,
       offerHeld,
     });
-    this.definitions = new DefinitionGossip({ ...shared, synced: () => this.#migrations.poll() });
+    this.definitions = new DefinitionGossip({ ...shared, synced: () => this.#migrations.tick() });
     this.#migrations = new OutgoingMigrations({
       ...shared,
       isInformed: (id) => this.definitions.isInformed(id),
@@ -168,18 +168,21 @@ export class Sharding {
     this.proxy.stop();
   }
 
-  /** To be called after entries have been applied, and periodically. */
-  poll(): void {
-    this.lostShards.poll();
-    this.#migrations.poll();
-    this.#abandoned.poll();
-    this.#gossip.poll();
-    this.definitions.poll();
-    this.proxy.poll();
-    this.locks.poll();
-    this.#messages.poll();
-    this.#subscribers.poll();
-    this.#resolver.poll();
+  applied(): void {
+    if (this.#options.member.replica.stateMachine.keyspace.shard !== null) this.tick();
+  }
+
+  tick(): void {
+    this.lostShards.tick();
+    this.#migrations.tick();
+    this.#abandoned.tick();
+    this.#gossip.tick();
+    this.definitions.tick();
+    this.proxy.tick();
+    this.locks.tick();
+    this.#messages.tick();
+    this.#subscribers.tick();
+    this.#resolver.tick();
     const revision = this.#joiningShard === null ? -1 : this.proxy.revision;
     if (revision !== this.#joiningRevision && this.#joiningRevision !== -1)
       this.#options.clock.endOfTurn(() => this.#options.events.changed());

@@ -54,7 +54,7 @@ export class SubscriberGossip {
   }
 
   /** To be called after entries have been applied, and periodically. */
-  poll(): void {
+  tick(): void {
     this.#sendChanges();
     if (!this.#isHolding) return;
     this.#isHolding = false;
@@ -127,7 +127,7 @@ export class SubscriberGossip {
       receiver.index = answer?.kind === "integer" && Number(answer.value) === 1 ? toIndex : 0;
       const resume = (): void => {
         receiver.calledMs = null;
-        if (this.#receivers.get(shardId) === receiver) this.poll();
+        if (this.#receivers.get(shardId) === receiver) this.tick();
       };
       const pauseMs = receiver.backoff.pauseAfter(!receiver.isSilent);
       if (pauseMs > 0) clock.after(pauseMs, resume);

@@ -86,7 +86,7 @@ export class ReadIndexService {
   }
 
   /** Answers the questions whose rounds are confirmed, and all of them once this node leads no more. */
-  settle(): void {
+  changed(): void {
     const { raft } = this.#member;
     while (this.#confirming.length > 0) {
       const { ledTerm, round } = this.#confirming[0]!;

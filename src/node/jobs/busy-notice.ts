@@ -3,9 +3,9 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterMember } from "../member/cluster-member.ts";
-import type { Job } from "./scheduler.ts";
+import type { Part } from "./parts.ts";
 
-export function busyNotice(member: ClusterMember, clock: Clock): Job {
+export function busyNotice(member: ClusterMember, clock: Clock): Part {
   const { raft, replica } = member;
   let throttledCount = 0;
   let nextMs = 0;

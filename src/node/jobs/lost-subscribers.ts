@@ -17,7 +17,7 @@ export class LostSubscribers {
   }
 
   /** To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { disposition, id, replica, transport } = this.#member;
     if (disposition !== "serve" || this.#isClearing) return;
     for (const nodeId of replica.stateMachine.keyspace.subscribers.nodeIds) {

@@ -47,7 +47,7 @@ export class OwnSettings {
     for (const name of [...announcingOptions, "leader-priority"] as const) {
       options.config.onChange(name, () => {
         announce();
-        this.poll();
+        this.tick();
       });
     }
   }
@@ -57,18 +57,18 @@ export class OwnSettings {
     const { member } = this.#options;
     const isKnown = untilMs > 0 && member.rules.pausesExpiry;
     this.#wanted.set(pauseSettingOf(member.id), isKnown ? String(Math.ceil(untilMs)) : "");
-    this.poll();
+    this.tick();
   }
 
   /** As `Indexing.isIncomplete`. */
   setBuilding(isBuilding: boolean): void {
     const { member } = this.#options;
     this.#wanted.set(buildingSettingOf(member.id), isBuilding && member.rules.delegatesQueries ? "yes" : "");
-    this.poll();
+    this.tick();
   }
 
   /** To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { clock, commands, member } = this.#options;
     if (
       member.isStopped ||
@@ -91,7 +91,7 @@ export class OwnSettings {
     writeAs(node, commands, settingsArgs(differing.flat()), (error) => {
       const pauseMs = this.#backoff.pauseAfter(error === null);
       this.#nextWriteMs = clock.monotonicMs() + pauseMs;
-      clock.after(pauseMs, () => this.poll());
+      clock.after(pauseMs, () => this.tick());
     });
   }
 }

@@ -30,8 +30,8 @@ export interface TicksOptions {
   readonly member: TickingMember;
   /** Hears whether this process gets on. */
   readonly heartbeats?: HeartbeatThread | undefined;
-  /** Does what the time has come for, but for the replica's part. */
-  readonly look: () => void;
+  /** Passes a tick to the member's parts, except the replica. */
+  readonly tickParts: () => void;
 }
 
 /** Enough for the loop to read what has arrived. */
@@ -84,7 +84,7 @@ export class Ticks {
 
   /** A message of another node has been handled, for which WAIT need not await a tick. At rest it may bring one forward, or spare the process one. */
   heard(): void {
-    this.#options.member.copyWaits.check();
+    this.#options.member.copyWaits.tick();
     if (!this.#isAtRest) return;
     if (this.#isLookDue) return this.tick();
     const { config, member } = this.#options;
@@ -102,7 +102,7 @@ export class Ticks {
   tick(): void {
     this.#timer?.cancel();
     if (this.#stopped) return;
-    const { clock, config, heartbeats, look, member } = this.#options;
+    const { clock, config, heartbeats, member, tickParts } = this.#options;
     const { raft, replica } = member;
     heartbeats?.turned(raft.heartbeatIntervalMs);
     // Not for ever: time must go on for Raft on a machine that is late all the time.
@@ -114,18 +114,24 @@ export class Ticks {
     if (isEarly) return this.#within(restMs);
     replica.tick();
     if (!this.#isAtRest || this.#isLookDue) {
-      look();
+      tickParts();
       this.#defragmentation.tick();
       this.#restIfQuiet();
     }
     const periodMs = config.get("periodic-interval");
     if (this.#isAtRest) this.#within(restMs);
     else this.#within(raft.leaderId === noNode ? Math.min(withoutLeaderMs, periodMs) : periodMs);
-    this.forWaiters();
+    this.#forWaiters();
+  }
+
+  /** Entries have been applied. */
+  applied(): void {
+    this.wake();
+    this.#forWaiters();
   }
 
   /** No client is to wait longer than it wanted until the next tick comes. */
-  forWaiters(): void {
+  #forWaiters(): void {
     const { clock, config, member } = this.#options;
     const { waiters } = member.replica.stateMachine.keyspace;
     if (waiters.count === 0 || member.raft.role !== "leader") return;

@@ -235,7 +235,7 @@ export class NodeLife implements LifePort {
   /** Hands leadership to another voter if this node leads and there is one; `done` is called in any case. */
   prepareShutdown(done: () => void): void {
     const member = this.#member;
-    member?.stopSeekingLeadership();
+    member?.leaderPriority.withdraw();
     if (member === null || member.raft.role !== "leader") return done();
     if (member.members.filter((each) => !each.staysLearner && !each.isWitness).length < 2) return done();
     member.administration.transferLeadership(noNode, (error) => {

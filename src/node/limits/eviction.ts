@@ -60,7 +60,7 @@ export class Eviction {
   }
 
   /** Evicts keys if the data exceed the limit. To be called when entries have been applied, and periodically. */
-  poll(limits: Limits): void {
+  tick(limits: Limits): void {
     if (this.#openCount === 0) this.#check(limits);
     if (this.#waits.length > 0) this.#endWaits();
   }

@@ -30,7 +30,7 @@ export class LeaderLimits {
   /** Whether the last log line reported full memory, and when the next line is allowed. */
   #isReportedFull = false;
   #nextReportMs = 0;
-  /** The last term in which `poll` ran while this node served. Before that, the limits may be those of a follower. */
+  /** The last term in which `tick` ran while this node served. Before that, the limits may be those of a follower. */
   #polledTerm = 0;
 
   constructor(options: LeaderLimitsOptions) {
@@ -47,9 +47,9 @@ export class LeaderLimits {
     ];
   }
 
-  /** To be called after applied entries on a leader. */
   applied(): void {
-    if (this.#areInUse) this.poll();
+    if (this.#options.member.raft.role !== "leader") return;
+    if (this.#areInUse) this.tick();
     else this.#replicateOptions();
   }
 
@@ -61,15 +61,15 @@ export class LeaderLimits {
   }
 
   /** To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { disposition, raft } = this.#options.member;
     if (disposition === "serve") this.#polledTerm = raft.currentTerm;
     this.#replicateOptions();
-    this.eviction.poll(this.#usable);
+    this.eviction.tick(this.#usable);
     this.#report();
     const { memory, replica, space } = this.#options.member;
-    this.diskGrowth.poll();
-    this.memoryGrowth.poll();
+    this.diskGrowth.tick();
+    this.memoryGrowth.tick();
     replica.limitBatches(Math.max(this.diskGrowth.growthBytes / 4, space.marginBytes / 16));
     // While growth is refused, the scripts that still run may add data too.
     const pipelinedBytes = Math.max(this.memoryGrowth.growthBytes, memory.marginBytes / 4) / 4;

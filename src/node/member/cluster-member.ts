@@ -1,6 +1,6 @@
 // A node that belongs to a cluster, at work: its replica, its links to the others, and the conclusions that are drawn
 // when role, leader or membership change. It begins with the node's files and ends when the node leaves or stops.
-// member-parts.ts builds the larger parts, and member-reactions.ts passes events on to them.
+// part-builders.ts builds the larger parts, and part-table.ts lists those that react to its events.
 
 import { type LevelRules, rulesAt } from "../../base/level-rules.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
@@ -56,11 +56,14 @@ import {
   newTransport,
   newUnheardAnswers,
   spaceReportsOf,
-} from "./member-parts.ts";
+} from "./part-builders.ts";
 import { isLevelHeld } from "../../keyspace/level-hold.ts";
 import { allowedLevel } from "../membership/feature-level.ts";
-import { MemberReactions } from "./member-reactions.ts";
-import { RoleAnnouncer } from "./role-announcer.ts";
+import { Parts } from "../jobs/parts.ts";
+import { LeaderPriority } from "../membership/leader-priority.ts";
+import { MemberUsers } from "./member-users.ts";
+import { OwnSnapshot } from "./own-snapshot.ts";
+import { partTable } from "./part-table.ts";
 import { OwnSettings } from "../jobs/own-settings.ts";
 import type { ProxyOrigin } from "../../forwarding/proxy-origin.ts";
 import type { ProxyTarget } from "../../forwarding/proxy-target.ts";
@@ -145,12 +148,14 @@ export class ClusterMember {
   readonly reachability: Reachability;
   readonly stalledFollowers: StalledFollowers;
   readonly joinCheck: JoinCheck;
-  readonly #gate: EntryGate;
+  readonly gate: EntryGate;
+  readonly dataLoading: DataLoading;
+  readonly ownSnapshot: OwnSnapshot;
+  readonly users: MemberUsers;
+  readonly leaderPriority: LeaderPriority;
   #members: readonly Member[] = [];
   #sendsToWitnesses = false;
-  readonly #dataLoading: DataLoading;
-  readonly #reactions: MemberReactions;
-  readonly #roleAnnouncer: RoleAnnouncer;
+  readonly #parts: Parts;
   #stopped = false;
 
   constructor(options: ClusterMemberOptions) {
@@ -163,8 +168,8 @@ export class ClusterMember {
     this.space = new DiskSpace({ ...options, member: this });
     this.memory = new MemorySpace({ ...options, member: this });
     this.stateRelease = new StateRelease({ ...options, member: this });
-    this.#gate = new EntryGate({ ...options, space: this.space, member: this });
-    const fetched = (): void => this.#reactions.fetched();
+    this.gate = new EntryGate({ ...options, space: this.space, member: this });
+    const fetched = (): void => this.#fetched();
     this.witness = isWitness(config) ? new Witness({ ...options, member: this, fetched }) : null;
     this.slowWitnesses = new SlowWitnesses({ ...options, member: this });
     this.voterCount = new VoterCount({ ...options, member: this });
@@ -193,9 +198,9 @@ export class ClusterMember {
     this.replica = this.#newReplica(room);
     const { stateMachine } = this.replica;
     this.tiering = newTiering(this, options);
-    this.#dataLoading = new DataLoading({ clock, logger, files, raft: this.raft, stateMachine });
-    this.lag = new ApplyLag({ clock, config, raft: this.raft, stateMachine, dataLoading: this.#dataLoading });
-    this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
+    this.dataLoading = new DataLoading({ clock, logger, files, raft: this.raft, stateMachine });
+    this.lag = new ApplyLag({ clock, config, raft: this.raft, stateMachine, dataLoading: this.dataLoading });
+    this.ticks = new Ticks({ ...options, member: this, tickParts: () => this.#parts.tick() });
     this.indexing = newIndexing(this, options);
     const ageMsMax = config.watch("follower-read-max-age");
     const { queries } = this.replica.reads;
@@ -206,7 +211,6 @@ export class ClusterMember {
     this.valueRepair = new ValueRepair({ ...options, member: this });
     const slotsReopened = (): void => this.#slotsReopened();
     this.sharding = new Sharding({ ...options, member: this, linkOptions, slotsReopened });
-    this.#roleAnnouncer = new RoleAnnouncer(this, logger);
     this.compactor = newCompactor(this, options);
     this.archiver = newArchiver(this, options);
     this.lending = new SnapshotLending({ ...options, member: this });
@@ -217,7 +221,11 @@ export class ClusterMember {
     this.followerReads = new FollowerReads(this, clock);
     this.catchUp = new CatchUp({ ...options, member: this });
     this.readIndexService = new ReadIndexService(this, clock, () => this.sharding.lostShards.isHolding);
-    this.#reactions = this.#newReactions();
+    this.ownSnapshot = new OwnSnapshot({ ...options, member: this });
+    this.users = new MemberUsers(this, options);
+    this.leaderPriority = new LeaderPriority({ ...options, member: this });
+    const reactions = { noticeMembers: () => this.#noticeMembers(), changed: () => this.#changed() };
+    this.#parts = new Parts(Object.values(partTable({ ...options, ...reactions, member: this })));
     followOptions(config, this.raft, linkOptions);
     onLinkRulesChanged(config, (problemOf) => this.#closeLinks(problemOf));
   }
@@ -228,12 +236,10 @@ export class ClusterMember {
     this.sharding.proxy.links.closeLinks(problemOf);
   }
 
-  #newReactions(): MemberReactions {
-    return new MemberReactions(this, {
-      ...this.#options,
-      dataLoading: this.#dataLoading,
-      changed: () => this.#changed(),
-    });
+  /** A witness has got the state of a data node. */
+  #fetched(): void {
+    this.users.restored();
+    this.catchUp.applied();
   }
 
   #newReplica(room: LogRoom): Replica {
@@ -267,7 +273,7 @@ export class ClusterMember {
       raft: this.raft,
       room,
       space: this.space,
-      gate: this.#gate,
+      gate: this.gate,
       blocked,
       stateMachine,
       guard: new ApplyGuard({ ...this.#options, raft: this.raft, stateMachine }),
@@ -282,8 +288,8 @@ export class ClusterMember {
         repliesWritten: () => events.repliesWritten(),
         fetched: () => this.followerReads.fetched(),
         truncating: () => this.transport.dropQueuedEntries(),
-        applied: (index, tookMs) => this.#reactions.applied(index, tookMs),
-        restored: () => this.#reactions.restored(),
+        applied: (index, tookMs) => this.#parts.applied(index, tookMs),
+        restored: () => this.#parts.restored(),
         halted: () => this.valueRepair.wake(),
         failed: (error) => events.failed(error),
       },
@@ -292,8 +298,8 @@ export class ClusterMember {
 
   /** Takes up work. A cluster of one serves as soon as this returns. */
   begin(): void {
-    this.tiering.poll();
-    this.#reactions.loadOwnSnapshot();
+    this.tiering.tick();
+    this.ownSnapshot.load();
     this.replica.begin();
     this.#changed();
     this.ticks.tick();
@@ -302,27 +308,7 @@ export class ClusterMember {
   /** Ends all work; nothing is sent, written or answered any more. */
   stop(): void {
     this.#stopped = true;
-    this.ticks.stop();
-    this.catchUp.stop();
-    this.witness?.stop();
-    this.#reactions.removalCheck.stop();
-    this.#reactions.loading?.cancel();
-    this.valueRepair.stop();
-    this.exchange.stop();
-    this.stateRelease.stop();
-    this.lending.stop();
-    this.archiver?.stop();
-    this.sharding.stop();
-    this.indexing.stop();
-    this.followerQueries.stop();
-    this.compactor.stop();
-    this.#gate.stop();
-    this.relocation.stop();
-    this.replica.stop();
-    this.replica.guard.rest();
-    this.tiering.stop();
-    this.transport.stop();
-    this.reports.stop();
+    this.#parts.stop();
   }
 
   get isStopped(): boolean {
@@ -340,17 +326,17 @@ export class ClusterMember {
 
   /** What this node found on disk at its start, as far as it is known to be committed, is still being applied. */
   get isReplaying(): boolean {
-    return this.#dataLoading.isReplaying;
+    return this.dataLoading.isReplaying;
   }
 
   /** This node does not have its data yet. */
   get isLoading(): boolean {
-    return !this.#dataLoading.isDone;
+    return !this.dataLoading.isDone;
   }
 
   /** Null once this node has its data. */
   get loadingStatus(): LoadingStatus | null {
-    return this.#dataLoading.statusAfter(this.#reactions.loading?.readBytes ?? 0);
+    return this.dataLoading.statusAfter(this.ownSnapshot.readBytes);
   }
 
   /** The error reply to a command that has waited for a leader as long as it may. */
@@ -494,11 +480,6 @@ export class ClusterMember {
     return this.raft.leaderId !== noNode && this.replica.stateMachine.appliedTerm === this.raft.currentTerm;
   }
 
-  /** The node is shutting down: it must not ask for leadership again. */
-  stopSeekingLeadership(): void {
-    this.#reactions.leaderPriority.withdraw();
-  }
-
   /** Entries, queries and proxied requests of this node whose answers are open. */
   get openRequests(): number {
     const passedOn = this.proxyOrigin.outstandingCount + this.sharding.proxy.counts.outstandingCount;
@@ -526,15 +507,7 @@ export class ClusterMember {
   #changed(): void {
     if (this.#stopped) return;
     const leaderBefore = this.lastLeaderId;
-    this.lag.update();
-    this.#roleAnnouncer.check();
-    this.#noticeMembers();
-    this.administration.leaderMayHaveChanged();
-    this.reports.changed();
-    this.followerReads.changed();
-    this.catchUp.changed();
-    this.readIndexService.settle();
-    this.archiver?.poll();
+    this.#parts.changed();
     const before = this.disposition;
     this.disposition = this.#currentDisposition();
     if (before !== this.disposition) this.proxyTarget.standingChanged();
@@ -579,7 +552,7 @@ export class ClusterMember {
       const problem = roleProblem(this.#options, members);
       if (problem !== null) return this.#options.events.failed(problem);
       // First, as the hello of each link says where this node is.
-      this.relocation.look();
+      this.relocation.update();
       this.transport.setMembers(members);
       this.reports.setClock();
       if (members.length > 0)

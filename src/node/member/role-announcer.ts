@@ -36,7 +36,7 @@ export class RoleAnnouncer {
   }
 
   /** Cheap when nothing has changed. */
-  check(): void {
+  changed(): void {
     const member = this.#member;
     const { role, leaderId, currentTerm } = member.raft;
     const last = this.#announced;

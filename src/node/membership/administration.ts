@@ -291,7 +291,7 @@ export class Administration {
     this.#changes.giveUpOrphans(Infinity);
   }
 
-  leaderMayHaveChanged(): void {
+  changed(): void {
     const { member, clock } = this.#options;
     if (this.#transfer?.check(member.raft.leaderId, clock.monotonicMs()) === true) this.#transfer = null;
     if (member.raft.role !== "leader") this.#changes.orphan(clock.monotonicMs());
@@ -300,7 +300,7 @@ export class Administration {
 
   tick(): void {
     const { member, clock, config } = this.#options;
-    this.leaderMayHaveChanged();
+    this.changed();
     // Full nodes may never come to it, behind commands that they cannot store.
     if (member.raft.fullness !== null) this.#changes.orphan(clock.monotonicMs());
     this.#changes.giveUpOrphans(clock.monotonicMs() - config.get("leader-wait-timeout"));

@@ -106,7 +106,7 @@ export class Relocation {
   /** Announces `host` from now on. */
   moveTo(host: string): void {
     this.#foundHost = host;
-    this.look();
+    this.update();
     this.#options.member.transport.reopenLinks("this node announces a new address");
   }
 
@@ -130,7 +130,7 @@ export class Relocation {
   }
 
   /** To be called at the start and whenever the membership has changed. */
-  look(): void {
+  update(): void {
     const listed = this.#listed;
     if (this.#stopped || listed === null) return;
     const { links, logger, clock } = this.#options;
@@ -159,7 +159,7 @@ export class Relocation {
     this.#timer ??= clock.after(this.#backoff.pauseAfter(before === ""), () => {
       this.#timer = null;
       this.#ask();
-      this.look();
+      this.update();
     });
   }
 

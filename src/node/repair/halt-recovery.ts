@@ -84,7 +84,7 @@ export class HaltRecovery implements HaltPort {
   }
 
   /** Looks for a member that has applied the command, while this node is halted. To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { clock, member } = this.#options;
     const { halt } = member.replica.guard;
     if (halt === null) return;

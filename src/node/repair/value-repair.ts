@@ -105,13 +105,13 @@ export class ValueRepair {
       if (this.#isStopped) return;
       member.wake();
       member.settle();
-      member.tiering.poll();
-      this.poll();
+      member.tiering.tick();
+      this.tick();
     });
   }
 
   /** To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { clock, member } = this.#options;
     const { guard, stateMachine } = member.replica;
     this.#noticeHalt();

@@ -41,13 +41,21 @@ export class ApplyLag {
 
   /** This node has applied all that its leader had committed when they met, and has not fallen far behind since. */
   get hasCaughtUp(): boolean {
-    this.update();
+    this.tick();
     const hasReached = this.#firstCommit > 0 && this.#options.stateMachine.appliedIndex >= this.#firstCommit;
     return hasReached && this.#lagMs <= readyLagMax * this.#electionTimeoutMs();
   }
 
-  /** To be called when entries have been committed or applied, and periodically. */
-  update(): void {
+  applied(): void {
+    this.tick();
+  }
+
+  /** Entries may have been committed. */
+  changed(): void {
+    this.tick();
+  }
+
+  tick(): void {
     const { dataLoading, raft } = this.#options;
     if (this.#firstCommit === 0 || this.#term !== raft.currentTerm) this.#firstCommit = raft.leaderCommit;
     this.#term = raft.currentTerm;

@@ -135,7 +135,7 @@ export class DeferredPops {
       }
     }
     if (this.#returned.length > 0 && intake.isBatchEmpty) this.#logReturned();
-    this.#seenTimes.poll();
+    this.#seenTimes.tick();
   }
 
   /** Runs the pops whose turn has come. To be called between commands. True if any has run. */

@@ -25,13 +25,13 @@ export class Fullness {
     this.#logger = logger;
   }
 
-  /** This leader takes no writes, as of the last `look`; false on all others. */
+  /** This leader takes no writes, as of the last `update`; false on all others. */
   get refusesWrites(): boolean {
     return this.#reason !== null;
   }
 
-  /** Looks at how it stands now. O(voters). */
-  look(): void {
+  /** Reads the present state. O(voters). */
+  update(): void {
     const before = this.#reason;
     this.#reason = this.#raft.fullness;
     if (before === this.#reason) return;

@@ -25,7 +25,7 @@ export class IdleCheckpoint {
   }
 
   /** To be called now and then. */
-  look(): void {
+  tick(): void {
     const { clock, raft, checkpoint } = this.#options;
     const { commitIndex } = raft;
     const nowMs = clock.monotonicMs();

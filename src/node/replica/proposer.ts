@@ -95,7 +95,7 @@ export class Proposer {
     const { events, fullness, groupCommit, handleReady, intake, raft, time } = this.#options;
     const proposed = raft.propose(kind, time.nowMs(), record);
     if (proposed === "no-room" || proposed === "majority-full") {
-      fullness.look();
+      fullness.update();
       return this.#refuseBatch(requests);
     }
     if (typeof proposed === "string") {
@@ -181,7 +181,7 @@ export class Proposer {
   #hasRoomFor(bodyBytes: number): boolean {
     const { fullness, reserve } = this.#options;
     if (!fullness.refusesWrites && reserve(bodyBytes)) return true;
-    fullness.look();
+    fullness.update();
     return false;
   }
 

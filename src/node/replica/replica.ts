@@ -418,7 +418,7 @@ export class Replica {
     if (this.#hasFailed()) return;
     // For the reason for which they were refused, which may be gone.
     this.#proposer.answerRefusedWrites();
-    this.#fullness.look();
+    this.#fullness.update();
     this.reads.start(!this.#fullness.refusesWrites);
     const { lastIndex } = this.log;
     const { appliedIndex } = this.stateMachine;

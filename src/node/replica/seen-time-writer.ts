@@ -34,7 +34,7 @@ export class SeenTimeWriter {
   }
 
   /** To be called in each turn. */
-  poll(): void {
+  tick(): void {
     if (!this.isDeferred) return void (this.#dueMs = Infinity);
     const nowMs = this.#options.clock.monotonicMs();
     this.#dueMs = Math.min(this.#dueMs, nowMs + logEveryMs);

@@ -58,11 +58,11 @@ export class CopyWaits {
   ): void {
     const untilMs = timeoutMs === 0 ? Infinity : this.#clock.monotonicMs() + timeoutMs;
     this.#waits.push({ who, wanted, countsSelf, index: this.#raft.commitIndex, untilMs, done });
-    this.check();
+    this.tick();
   }
 
   /** Answers those for whom there are enough copies, or no time is left. To be called when another node was heard, and now and then. */
-  check(): void {
+  tick(): void {
     if (this.#waits.length === 0) return;
     const nowMs = this.#clock.monotonicMs();
     const isLeading = this.#raft.role === "leader";

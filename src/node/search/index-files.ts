@@ -84,7 +84,7 @@ export class IndexFiles {
     this.#unclaimed = new Set(this.#store.names);
   }
 
-  /** Whether `poll` has work even if no index is defined. */
+  /** Whether `tick` has work even if no index is defined. */
   get hasFiles(): boolean {
     return this.#store.names.size > 0;
   }
@@ -97,7 +97,7 @@ export class IndexFiles {
   }
 
   /** To be called before the indexes do any work, and periodically. `freeBytes` tells how much more memory they may take. */
-  poll(indexes: Indexes, freeBytes: () => number): void {
+  tick(indexes: Indexes, freeBytes: () => number): void {
     const { isLoading, replica } = this.#options.member;
     if (this.#isStopped) return;
     this.#indexes = indexes;

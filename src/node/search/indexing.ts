@@ -33,7 +33,7 @@ export interface IndexingOptions extends IndexMemoryOptions {
   /** Runs the queries that have waited for their index. */
   readonly runWaitingQueries?: () => void;
   /** Left out where nothing is kept across restarts. */
-  readonly indexFiles?: Pick<IndexFiles, "changed" | "hasFiles" | "poll" | "stop">;
+  readonly indexFiles?: Pick<IndexFiles, "changed" | "hasFiles" | "tick" | "stop">;
   readonly temporaryIndexes?: Pick<TemporaryIndexes, "follow" | "stop">;
   /** Is told when `isIncomplete` changes. */
   readonly completenessChanged?: (isIncomplete: boolean) => void;
@@ -83,7 +83,7 @@ export class Indexing {
     this.#options = options;
     this.#memory = new IndexMemory(options);
     for (const name of ["search-max-memory", "strict-redis-modules"] as const)
-      options.config.onChange(name, () => this.poll());
+      options.config.onChange(name, () => this.tick());
   }
 
   stop(): void {
@@ -94,8 +94,11 @@ export class Indexing {
     this.#options.temporaryIndexes?.stop();
   }
 
-  /** To be called when entries have been applied, and periodically. */
-  poll(): void {
+  applied(): void {
+    this.tick();
+  }
+
+  tick(): void {
     if (!this.isInUse) return;
     this.#admittedCount = 0;
     this.#continue();
@@ -246,7 +249,7 @@ export class Indexing {
     indexes.setStrict(this.#options.config.get("strict-redis-modules"));
     if (this.#indexes !== null && this.#indexes !== indexes) indexes.continueFrom(this.#indexes);
     this.#indexes = indexes;
-    this.#options.indexFiles?.poll(indexes, this.#freeBytes);
+    this.#options.indexFiles?.tick(indexes, this.#freeBytes);
     this.#options.temporaryIndexes?.follow(indexes.all);
     return indexes;
   }

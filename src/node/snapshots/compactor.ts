@@ -210,17 +210,17 @@ export class Compactor {
   replaceFiles(index: LogIndex): void {
     this.#deletedIndex = index;
     this.#retryAtMs = 0;
-    this.poll();
+    this.compactIfDue();
   }
 
   /** Time has passed. */
   tick(): void {
     this.#options.files.log.releaseMemory();
-    this.poll();
+    this.compactIfDue();
   }
 
   /** The log has grown, or needs disk space. */
-  poll(): void {
+  compactIfDue(): void {
     const { clock, space } = this.#options;
     if (this.#stopped) return;
     const waitMs = Math.max(followerWaitMsMin, 2000 * (this.#last?.tookSeconds ?? 0));
@@ -284,7 +284,11 @@ export class Compactor {
     space.snapshotEnded(true);
   }
 
-  /** A snapshot from the leader has been installed. It covers the entries for which a snapshot was requested here. */
+  restored(): void {
+    this.abandon();
+  }
+
+  /** The state is replaced by one that covers the entries for which a snapshot was requested here. */
   abandon(): void {
     this.#job?.cancel();
     this.#job = null;

@@ -26,7 +26,7 @@ export interface DiskSpaceOptions {
   readonly files: Pick<NodeFiles, "log" | "reserve" | "snapshots">;
   /** Not used before `update`. */
   readonly member: {
-    readonly compactor: { poll(): void };
+    readonly compactor: { compactIfDue(): void };
     readonly replica: Replica;
     readonly tiering: Tiering;
     wake(): void;
@@ -204,7 +204,7 @@ export class DiskSpace {
     this.#refusedBytes = 0;
     if (this.growthBytes === Infinity && !this.isTight) return;
     this.#recount();
-    if (this.isSnapshotDue) this.#options.member.compactor.poll();
+    if (this.isSnapshotDue) this.#options.member.compactor.compactIfDue();
   }
 
   /** To be called periodically. */

@@ -74,6 +74,14 @@ export class SnapshotExchange implements SnapshotHost {
     this.sources = new SnapshotSources({ ...options, prepared: (to, term) => this.deliver({ to, term }) });
   }
 
+  tick(): void {
+    this.sources.tick();
+  }
+
+  restored(): void {
+    this.sources.stop();
+  }
+
   stop(): void {
     this.#loading?.cancel();
     this.sources.stop();

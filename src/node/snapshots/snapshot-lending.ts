@@ -136,7 +136,7 @@ export class SnapshotLending {
   }
 
   /** A leader's snapshot has replaced the data: an RDB file that is being written begins again. */
-  restart(): void {
+  restored(): void {
     const job = this.#job;
     if (job === null) return;
     job.snapshot.cancel();

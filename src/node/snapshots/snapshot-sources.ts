@@ -99,7 +99,7 @@ export class SnapshotSources {
   }
 
   /** To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { clock, member } = this.#options;
     const { currentTerm, role } = member.raft;
     for (const [to, { askedMs, term }] of this.#preparations)

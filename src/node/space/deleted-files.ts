@@ -29,7 +29,7 @@ export class DeletedFiles {
   }
 
   /** To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { clock, disk, failed, files, logger, member } = this.#options;
     if (clock.monotonicMs() < this.#dueMs) return;
     this.#dueMs = clock.monotonicMs() + intervalMs;

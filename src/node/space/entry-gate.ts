@@ -63,7 +63,7 @@ export class EntryGate implements SpaceGate {
     const { compactor, replica } = member;
     space.update();
     space.wantedBytes = space.headroomBytes + 2 * (bytes - this.#roomBytes);
-    compactor.poll();
+    compactor.compactIfDue();
     return !this.fits(bytes) && !replica.refusesWrites && this.awaitsSpace();
   }
 

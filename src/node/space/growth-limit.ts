@@ -85,7 +85,7 @@ export class GrowthLimit {
     this.#resource = resource;
   }
 
-  /** By how much the data may grow, as of the last `poll`. Infinity on a follower. */
+  /** By how much the data may grow, as of the last `tick`. Infinity on a follower. */
   get growthBytes(): number {
     return this.#growthBytes;
   }
@@ -113,7 +113,7 @@ export class GrowthLimit {
   }
 
   /** To be called when entries have been applied, and periodically. */
-  poll(): void {
+  tick(): void {
     const { raft, replica } = this.#options.member;
     const { space } = this.#resource;
     const wasReached = this.isReached;

@@ -150,6 +150,7 @@ export class MemorySpace {
   /** Entries have been applied, so the next tick measures. */
   applied(): void {
     this.#isStale = true;
+    if (this.isLimited) this.sample();
   }
 
   /** Measures the process, unless that was done a few milliseconds ago. */

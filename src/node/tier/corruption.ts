@@ -83,7 +83,7 @@ export class Corruption {
   }
 
   /** To be called periodically, between commands, with the tier in use. */
-  poll(tier: Tier, files: TierFiles): void {
+  tick(tier: Tier, files: TierFiles): void {
     if (files.directory.suspects.size === 0 && files.corrupt.size === 0) return void this.#forgetOther(tier);
     const findings = this.#forgetOther(tier) ?? this.#begin(tier);
     this.#checkSuspects(findings, files);

@@ -28,7 +28,7 @@ export class Scrub {
   }
 
   /** To be called periodically, with the files of the keyspace in use. */
-  poll(files: TierFiles): void {
+  tick(files: TierFiles): void {
     const intervalMs = 1000 * this.#config.get("tier-scrub-interval");
     if (this.#isReading || intervalMs === 0) return;
     const { all, sizeBytes } = files.segments;
@@ -50,7 +50,7 @@ export class Scrub {
       files.directory.counters.scrubbedBytes += segment.sizeBytes;
       // An idle node polls rarely.
       if (segment.file !== null)
-        this.#clock.after((segment.sizeBytes % blockBytes) / bytesPerMs, () => this.poll(files));
+        this.#clock.after((segment.sizeBytes % blockBytes) / bytesPerMs, () => this.tick(files));
     });
   }
 }

@@ -55,7 +55,7 @@ export class Tiering {
     this.corruption = new Corruption(options);
     this.scrub = new Scrub(options.clock, config);
     for (const name of ["tier-memory", "tier-max-resident"] as const)
-      config.onChange(name, () => this.poll());
+      config.onChange(name, () => this.tick());
   }
 
   /** Null without a tier. */
@@ -112,7 +112,7 @@ export class Tiering {
   }
 
   /** To be called periodically, between commands. */
-  poll(): void {
+  tick(): void {
     const keyspace = this.#options.keyspace();
     const budgetBytes = this.#options.config.get("tier-memory") || Infinity;
     // INFO reports lost keys with the tier, also on a node that has none otherwise.
@@ -123,8 +123,8 @@ export class Tiering {
     const files = filesOf(tier);
     this.#findMissing();
     files.poll();
-    this.scrub.poll(files);
-    this.corruption.poll(tier, files);
+    this.scrub.tick(files);
+    this.corruption.tick(tier, files);
     this.#reportFailure(tier);
     checkResidentLimit(tier, this.#options);
     this.#timer ??= this.#options.clock.after(0, this.#work);

@@ -75,7 +75,7 @@ export class Witness {
   }
 
   /** To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { clock, member } = this.#options;
     this.#noticeDrops();
     if (member.leader === undefined || this.appliedIndex >= member.raft.commitIndex) return;

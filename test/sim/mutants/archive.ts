@@ -28,7 +28,7 @@ export const archive = [
     summary: "compaction removes entries that the archive lacks",
     edits: [
       {
-        file: "node/member/member-parts.ts",
+        file: "node/member/part-builders.ts",
         find: "member.archiver?.unarchivedIndex ?? Infinity",
         replace: "Infinity",
       },

@@ -115,7 +115,7 @@ export class LockQueue {
   }
 
   /** To be called after entries have been applied, and periodically. */
-  poll(): void {
+  tick(): void {
     if (this.#countedMs === null || this.#isOthersTurn) return;
     const { clock, offerHeld } = this.#options;
     const revision = this.#transactions?.revision ?? 0;

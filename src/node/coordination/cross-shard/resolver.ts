@@ -62,7 +62,7 @@ export class Resolver {
   }
 
   /** To be called periodically. */
-  poll(): void {
+  tick(): void {
     const { clock, config, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
     if (shard?.transactions.isOpen !== true) return this.#open.clear();

@@ -161,7 +161,7 @@ function proxyStandingOf(member: ClusterMember): "serve" | "wait" | "refuse" {
 
 /** The upkeep of the member's search indexes. */
 export function newIndexing(member: ClusterMember, options: ClusterMemberOptions): Indexing {
-  const wake = (): void => options.clock.endOfTurn(() => member.isStopped || member.indexing.poll());
+  const wake = (): void => options.clock.endOfTurn(() => member.isStopped || member.indexing.tick());
   return new Indexing({
     ...options,
     indexFiles: new IndexFiles({ ...options, member, wake }),

@@ -1,4 +1,4 @@
-// The program: reads the command line and does what it asks for. `serve.ts` puts the server together.
+// The program: reads the command line and does what it asks for. `process/node-process.ts` puts the server together.
 
 import type { Environment } from "./base/environment.ts";
 import { vlotCommit, vlotVersion } from "./base/version.ts";
@@ -38,7 +38,7 @@ import { type HelpFrame, helpText, printedConfig, shortHelpText } from "./config
 import { type Invocation, parseArguments, type Surroundings } from "./config/load.ts";
 import { restartState } from "./config/restart-state.ts";
 import { startFiles } from "./config/start-files.ts";
-import { serveGateway } from "./serve-gateway.ts";
+import { serveGateway } from "./process/gateway-process.ts";
 import { deferHangUp } from "./server/restart/hang-up.ts";
 import { checkCommand } from "./server/restart/own-executable.ts";
 import { seedStringHash } from "./values/collections/string-hash.ts";
@@ -49,8 +49,8 @@ import { serveSeveral } from "./host/serve-several.ts";
 import { systemClock } from "./platform/system-clock.ts";
 import { systemRandom } from "./platform/system-random.ts";
 import { platform } from "./platform/platform.ts";
-import { serve } from "./serve.ts";
-import type { ServeOptions } from "./server-process.ts";
+import { serve } from "./process/node-process.ts";
+import type { ServeOptions } from "./process/server-process.ts";
 import { isLasting, lastingExitStatus } from "./server/start-failure.ts";
 import {
   notifySystemd,

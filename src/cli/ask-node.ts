@@ -3,7 +3,7 @@
 import type { Address } from "../config/option.ts";
 import { notNodeProblem } from "../health/gateway-view.ts";
 import { infoFields } from "../health/reply-values.ts";
-import { callRemote, type RemoteCall } from "../node/requests/remote-call.ts";
+import { callRemote, type RemoteCall } from "../calls/remote-call.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { refusalForNode } from "../resp/link-errors.ts";

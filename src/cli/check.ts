@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import type { Environment } from "../base/environment.ts";
 import { foreignExitStatus, startExitStatus } from "../config/config-error.ts";
 import { storedSnapshot } from "../node/snapshots/held-checkpoint.ts";
-import { StateLoader } from "../node/replica/state-loader.ts";
+import { StateLoader } from "../state-machine/state-loader.ts";
 import { isStoreUrl } from "../object-store/open-store.ts";
 import { checkDirectory, type CheckReport } from "../storage/check/check-directory.ts";
 import { verifyChecksums } from "../storage/check/check-snapshots.ts";

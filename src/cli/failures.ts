@@ -9,7 +9,7 @@ import {
   foreignExitStatus,
   startExitStatus,
 } from "../config/config-error.ts";
-import { CommandFailure } from "../node/replica/command-failure.ts";
+import { CommandFailure } from "../state-machine/command-failure.ts";
 import { StoreError } from "../object-store/object-store.ts";
 import type { Severity } from "../storage/check/check-finding.ts";
 import { RdbError } from "../values/rdb/rdb-error.ts";

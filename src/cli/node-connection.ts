@@ -1,7 +1,7 @@
 // A connection of a subcommand to a node, for many commands; ask-node.ts has one for a single question.
 
 import type { Address } from "../config/option.ts";
-import { type NoReply, RespClient } from "../node/requests/resp-client.ts";
+import { type NoReply, RespClient } from "../calls/resp-client.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { defaultReplyLimits, type ReplyValue } from "../resp/reply-parser.ts";

@@ -6,7 +6,7 @@ import type { Environment } from "../base/environment.ts";
 import type { Config } from "../config/config.ts";
 import { diskExitStatus } from "../config/config-error.ts";
 import { parseMemory } from "../config/parse-value.ts";
-import { useTemporaryTier } from "../node/tier/temporary-tier.ts";
+import { useTemporaryTier } from "./temporary-tier.ts";
 import { machineBytes } from "../platform/platform.ts";
 import { explainedMessage } from "../storage/disk/explanation.ts";
 

@@ -1,5 +1,5 @@
 // A gateway as the router and the commands see it: a follower of its home shard that has no data and no log. It forwards to every shard as
-// a node forwards to other shards (node/coordination), with the same code.
+// a node forwards to other shards (coordination), with the same code.
 
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
@@ -12,11 +12,11 @@ import type { SlottedCall } from "../engine/slots/ownership.ts";
 import type { CommandTable } from "../engine/table.ts";
 import type { Forwarder } from "../forwarding/forwarder.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { credentialsOf } from "../node/configured.ts";
-import { Coordinator } from "../node/coordination/cross-shard/coordinator.ts";
+import { credentialsOf } from "../calls/credentials.ts";
+import { Coordinator } from "../coordination/cross-shard/coordinator.ts";
 import { ForwardedCalls } from "../forwarding/forwarded-calls.ts";
 import { RemoteShardProxy, type ShardRoute } from "../forwarding/remote-shard-proxy.ts";
-import { isForOwnSlot } from "../node/coordination/slot-admission.ts";
+import { isForOwnSlot } from "../coordination/slot-admission.ts";
 import type { Disposition, Request, Requester } from "../engine/requests/request.ts";
 import { UnheardAnswers } from "../forwarding/unheard-answers.ts";
 import type { ShardLeaders } from "../node/requests/leader-questions.ts";

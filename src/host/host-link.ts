@@ -11,7 +11,7 @@
 // Those are texts. The messages of a restart are records (host-restart.ts).
 
 import { usageError } from "../config/config-error.ts";
-import type { Siblings } from "../node/coordination/member.ts";
+import type { Siblings } from "../coordination/member.ts";
 import type { RestartedProcess } from "../server/restart/node-restart.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
 import { type HostOrder, obeyHost, restartedHost, type RestartedNode } from "./host-restart.ts";

@@ -1,5 +1,5 @@
 // How many clients of other shards subscribe to which channels and patterns. It is replicated, so that PUBLISH counts them also within a
-// script. The leader of each other shard sends its totals (node/coordination/subscriber-gossip.ts).
+// script. The leader of each other shard sends its totals (coordination/subscriber-gossip.ts).
 
 import type { Budget } from "../base/budget.ts";
 import type { Shard } from "../shard-state/shard.ts";

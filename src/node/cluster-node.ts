@@ -24,13 +24,13 @@ import { noPins, type Pins } from "../shard-state/pins.ts";
 import type { ShardGossip } from "../shard-state/remote-shard.ts";
 import { Shard } from "../shard-state/shard.ts";
 import { clusterNodeViews } from "./membership/cluster-view.ts";
-import type { Coordinator } from "./coordination/cross-shard/coordinator.ts";
+import type { Coordinator } from "../coordination/cross-shard/coordinator.ts";
 import type { Closing, ClusterMember } from "./member/cluster-member.ts";
 import type { SlottedCall } from "../engine/slots/ownership.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
-import { gossipOfMember } from "./coordination/shard-gossip.ts";
+import { gossipOfMember } from "../coordination/shard-gossip.ts";
 import type { RemoteShardProxy } from "../forwarding/remote-shard-proxy.ts";
-import { isForOwnSlot, slotRefusal } from "./coordination/slot-admission.ts";
+import { isForOwnSlot, slotRefusal } from "../coordination/slot-admission.ts";
 import { redirection } from "./requests/redirection.ts";
 import type { Disposition, Request, Requester } from "../engine/requests/request.ts";
 import type {

@@ -1,18 +1,15 @@
 // What the options of the configuration mean to the Raft core and to the transport.
 
+import { credentialsOf } from "../calls/credentials.ts";
 import { type Config } from "../config/config.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import { gatewayTokenIn } from "../config/tokens.ts";
 import { compactionBytesOf, isWitness, segmentBytesMaxOf } from "../config/witness-role.ts";
 import { defaultTransportOptions, type TransportOptions } from "../peer/transport-options.ts";
 import { defaultTuning, type RaftTuning } from "../raft/options.ts";
-import type { Limits } from "../keyspace/limits.ts";
-import { mayEvict } from "../keyspace/memory-limit.ts";
 import type { Raft } from "../raft/raft.ts";
 import type { Announced } from "../shard-state/client-address.ts";
 import { rangesOf, slotCount, type SlotRange, slotsOf } from "../shard-state/slots.ts";
-import type { Credentials } from "../peer/hello.ts";
 import { segmentSizeBytesMin } from "../storage/log/segment.ts";
 
 /** The core's tuning as configured now. */
@@ -93,15 +90,6 @@ export function firstSlotsOf(config: Config): readonly SlotRange[] | null {
   return own.size === slotCount ? null : rangesOf((slot) => own.has(slot));
 }
 
-/** How this node logs in on others: null when no password is configured, since then none is needed. */
-export function credentialsOf(config: Config): Credentials | null {
-  const kind = config.get("role") === "gateway" ? "gateway" : "cluster";
-  const token = kind === "gateway" ? gatewayTokenIn(config.get("gateway-token")) : null;
-  if (token !== null) return { user: token.user, password: token.password };
-  const password = config.get(`${kind}-password`);
-  return password === "" ? null : { user: config.get(`${kind}-user`), password };
-}
-
 /** Nodes other than this one, which is at `self`, that the option `join` names. */
 export function namedOthers(config: Config, self: Address): readonly Address[] {
   return config.get("join").filter((named) => formatAddress(named) !== formatAddress(self));
@@ -146,10 +134,3 @@ const linkOptionNames = [
   "cluster-user",
   "cluster-password",
 ] as const;
-
-/** Whether the next write may cause an eviction. Changed options enter the log just before that write, so `applied` may not have them yet. */
-export function expectsEviction(config: Config, applied: Limits): boolean {
-  return (
-    mayEvict(applied) || (config.get("maxmemory") > 0 && config.get("maxmemory-policy") !== "noeviction")
-  );
-}

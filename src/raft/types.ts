@@ -67,7 +67,7 @@ export interface Membership {
   readonly expectedVoters?: number;
   /** In the one entry by which an operator sets the time back to its stamp. */
   readonly timeReset?: TimeReset;
-  /** In the one entry by which an operator skips a command (node/replica/skipped-commands.ts). It means nothing to the core. */
+  /** In the one entry by which an operator skips a command (state-machine/skipped-commands.ts). It means nothing to the core. */
   readonly skip?: SkipDecision;
 }
 

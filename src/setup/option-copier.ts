@@ -13,7 +13,7 @@ import { restartState } from "../config/restart-state.ts";
 import type { Ask } from "../health/cluster-poller.ts";
 import { callTimeoutMsOf } from "../node/membership/call-timeouts.ts";
 import type { OptionSource } from "../node/node-options.ts";
-import { type CallingNode, callNode } from "../node/requests/node-call.ts";
+import { type CallingNode, callNode } from "../calls/node-call.ts";
 import { readAwsSettings } from "../object-store/aws-settings.ts";
 import type { RestartedProcess } from "../server/restart/node-restart.ts";
 import { runningOptionsOf } from "../server/restart/own-executable.ts";

@@ -9,7 +9,7 @@ import { allCommands } from "../../src/commands/all-commands.ts";
 import { openingWriter } from "../../src/shard-entries/cross-shard/messages.ts";
 import { nobody } from "../../src/engine/call.ts";
 import { CommandTable } from "../../src/engine/table.ts";
-import { BatchBuilder } from "../../src/node/requests/batch.ts";
+import { BatchBuilder } from "../../src/state-machine/batch.ts";
 
 const nowMs = Date.parse("2026-03-01T12:00:00Z");
 

@@ -5,7 +5,7 @@ import { keySlot } from "../../src/base/key-slot.ts";
 import { migratingFeeds } from "../../src/shard-entries/migrating-feeds.ts";
 import { streamAt } from "../../src/engine/feeds/streams.ts";
 import { pieceOf } from "../../src/shard-entries/key-copies.ts";
-import { digestOfSlots } from "../../src/node/coordination/outgoing-keys.ts";
+import { digestOfSlots } from "../../src/coordination/outgoing-keys.ts";
 import { stepwise } from "../../src/shard-state/progress.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";

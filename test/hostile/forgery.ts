@@ -7,7 +7,7 @@ import { type FrameType, frameType } from "../../src/peer/frame.ts";
 import type { HeaderField } from "../../src/peer/header-codec.ts";
 import { encodeMembership } from "../../src/storage/log/membership-codec.ts";
 import { nobody } from "../../src/engine/call.ts";
-import { BatchBuilder } from "../../src/node/requests/batch.ts";
+import { BatchBuilder } from "../../src/state-machine/batch.ts";
 import type { Membership } from "../../src/raft/types.ts";
 
 /** One frame to send. */

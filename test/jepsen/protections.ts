@@ -500,7 +500,7 @@ export const protections: readonly Protection[] = [
     name: "pop-without-confirmation",
     summary: "a deposed leader says that a list is empty",
     testFile: idlePops,
-    title: "was replaced without knowing it, LPOP",
+    title: "was replaced without knowing it",
     edits: [
       {
         file: "node/replica/deferred-pops.ts",

@@ -174,7 +174,7 @@ export const snapshotProtections: readonly Protection[] = [
     title: "redisraft #487: a snapshot",
     edits: [
       {
-        file: "node/replica/state-loader.ts",
+        file: "state-machine/state-loader.ts",
         find: 'if (code === "damaged") return',
         replace: "if (code) return",
       },
@@ -187,7 +187,7 @@ export const snapshotProtections: readonly Protection[] = [
     title: "redisraft #487: nor",
     edits: [
       {
-        file: "node/replica/state-loader.ts",
+        file: "state-machine/state-loader.ts",
         find: "throw error instanceof SnapshotFormatError ? storageErrorOf(error, this.#reader.path) : error;",
         replace: "throw error;",
       },

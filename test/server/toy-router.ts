@@ -7,7 +7,7 @@ import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import type { Definitions } from "../../src/keyspace/definitions.ts";
 import { Request } from "../../src/engine/requests/request.ts";
-import { StateMachine } from "../../src/node/replica/state-machine.ts";
+import { StateMachine } from "../../src/state-machine/state-machine.ts";
 import type { Client } from "../../src/server/client/client.ts";
 import type { Dispatcher } from "../../src/server/client/client-host.ts";
 import { mayStart, type Outcome } from "../../src/server/client/start-rule.ts";

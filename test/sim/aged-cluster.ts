@@ -6,7 +6,7 @@ import { featureLevel } from "../../src/base/version.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks } from "../../src/keyspace/snapshots/snapshot.ts";
-import type { StateMachine } from "../../src/node/replica/state-machine.ts";
+import type { StateMachine } from "../../src/state-machine/state-machine.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
 import { slotCount } from "../../src/shard-state/slots.ts";
 import { DataDirectory } from "../../src/storage/data-directory.ts";

@@ -1,6 +1,6 @@
 // Limits with which a few small values make a slot migration stepwise, and a short collection is a large key.
 
-import type { MigrationLimits } from "../../src/node/coordination/stepwise-copy.ts";
+import type { MigrationLimits } from "../../src/coordination/stepwise-copy.ts";
 
 export const tinyMigrationLimits: MigrationLimits = {
   largeKeyBytes: 96,

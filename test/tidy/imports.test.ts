@@ -50,8 +50,8 @@ test.each([
   ["src/node/replica/x.ts", 'import type { ClusterMember } from "../cluster-member.ts";'],
   ["src/engine/x.ts", 'import { exec } from "../commands/transactions/session.ts";'],
   ["src/shard-entries/x.ts", 'import { exec } from "../../commands/transactions/session.ts";'],
-  ["src/node/coordination/x.ts", 'import type { ClusterMember } from "../../node/cluster-member.ts";'],
-  ["src/node/replica/x.ts", 'import type { Sharding } from "../../node/coordination/sharding.ts";'],
+  ["src/coordination/x.ts", 'import type { ClusterMember } from "../node/cluster-member.ts";'],
+  ["src/state-machine/x.ts", 'import type { Replica } from "../node/replica/replica.ts";'],
   ["src/storage/disk/x.ts", 'import { Log } from "../log/log.ts";'],
 ])("the table keeps %s from %j", (path, text) => {
   expect(forbiddenImports(madeUp(path, text))).toHaveLength(1);

@@ -39,6 +39,9 @@ const all = [
   "shard-entries",
   "commands",
   "forwarding",
+  "calls",
+  "state-machine",
+  "coordination",
   "node",
   "server",
   "gateway",
@@ -114,11 +117,32 @@ export const rooms: Readonly<Record<string, Room>> = {
     rooms: [...belowEngine, "engine", "shard-entries", "commands", "raft/types.ts", "peer"],
     modules: [],
   },
-  "node/coordination": {
+  // Calls to other servers as their client.
+  calls: {
+    rooms: ["base", "config", "resp", "peer", "engine/ports/calls-port.ts", "engine/requests/request.ts"],
+    modules: [],
+  },
+  // The format of entries, applying them, and loading a snapshot: for nodes, and for subcommands that read their files.
+  "state-machine": {
     rooms: [
       ...belowEngine,
-      ...["engine", "shard-entries", "search", "commands", "raft", "peer", "forwarding"],
-      ...["node/requests", "node/replica", "node/followers", "node/configured.ts"],
+      ...platform,
+      "engine",
+      "shard-entries",
+      "commands",
+      "forwarding",
+      "raft",
+      "storage",
+      "peer",
+    ],
+    modules: [],
+  },
+  // Between shards. Of the node that it runs on, it knows only some types.
+  coordination: {
+    rooms: [
+      ...belowEngine,
+      ...["engine", "shard-entries", "search", "commands", "raft", "peer", "forwarding", "calls"],
+      ...["node/replica/replica.ts", "node/followers/catch-up.ts", "node/followers/follower-reads.ts"],
     ],
     modules: [],
   },
@@ -142,7 +166,9 @@ export const rooms: Readonly<Record<string, Room>> = {
       "shard-entries",
       "commands",
       "forwarding",
-      "node/coordination",
+      "calls",
+      "state-machine",
+      "coordination",
       "resp",
       "archive",
       "object-store/object-store.ts",
@@ -164,6 +190,8 @@ export const rooms: Readonly<Record<string, Room>> = {
       "engine",
       "commands",
       "forwarding",
+      "calls",
+      "coordination",
       "node",
       "shard-entries",
       "peer/connection.ts",
@@ -191,6 +219,8 @@ export const rooms: Readonly<Record<string, Room>> = {
       "shard-entries",
       "commands",
       "forwarding",
+      "calls",
+      "coordination",
       "node",
       "server",
       "storage/disk/disk.ts",
@@ -222,7 +252,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "peer/hello.ts",
       "tls/secure-context.ts",
       "node/status/status.ts",
-      "node/requests/remote-call.ts",
+      "calls/remote-call.ts",
       "engine/permissions/user.ts",
       "engine/ports",
       "engine/table.ts",
@@ -244,6 +274,8 @@ export const rooms: Readonly<Record<string, Room>> = {
       "resp",
       "peer",
       "tls",
+      "calls",
+      "state-machine",
       "node",
       "storage",
       "engine",
@@ -274,7 +306,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "config",
       "storage",
       "shard-state/slots.ts",
-      "node/coordination/member.ts",
+      "coordination/member.ts",
       "node/membership/new-node.ts",
       "server/restart",
       "server/log/line-output.ts",
@@ -290,30 +322,15 @@ export const rooms: Readonly<Record<string, Room>> = {
   // Prepares a new machine: its options and its installation.
   setup: { rooms: [...all, "host", "cli"], modules: ["node:*"] },
   "heartbeat-worker.ts": { rooms: ["base", ...system, "peer"], modules: ["node:*"] },
-  "serving-node.ts": { rooms: all, modules: [] },
-  "serving-gateway.ts": { rooms: [...all, "serving-node.ts"], modules: [] },
-  "server-process.ts": { rooms: [...all, "host/host-link.ts", "serving-gateway.ts"], modules: [] },
-  "serve.ts": {
-    rooms: [...all, "host/plan.ts", "setup", "server-process.ts", "serving-node.ts"],
-    modules: ["node:*"],
-  },
-  "serve-gateway.ts": { rooms: [...all, "server-process.ts", "serving-gateway.ts"], modules: [] },
+  // The simulator runs the assemblies too, so only the other files here touch the machine.
+  process: { rooms: [...all, "host/host-link.ts", "host/plan.ts", "setup"], modules: ["node:*"] },
   "check-install.ts": { rooms: [...all, "cli", "setup", "check-restart.ts"], modules: ["node:*"] },
   "check-restart.ts": {
-    rooms: [...all, "host", "serve.ts", "server-process.ts"],
+    rooms: [...all, "host", "process"],
     modules: ["node:*"],
   },
   "main.ts": {
-    rooms: [
-      ...all,
-      "cli",
-      "host",
-      "check-install.ts",
-      "check-restart.ts",
-      "serve.ts",
-      "serve-gateway.ts",
-      "server-process.ts",
-    ],
+    rooms: [...all, "cli", "host", "check-install.ts", "check-restart.ts", "process"],
     modules: ["node:*"],
   },
 };
@@ -429,6 +446,5 @@ function isAllowedWithin(name: string, folder: string, target: string): boolean 
 }
 
 function roomOf(path: string): string {
-  const [, first = "", second] = path.split("/");
-  return `${first}/${second}` in rooms ? `${first}/${second}` : first;
+  return path.split("/")[1] ?? "";
 }

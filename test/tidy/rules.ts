@@ -21,6 +21,7 @@ const everywhere = (): boolean => true;
 /** The folders of `src` that may use promises, the process and Bun. All others, also new ones, must be deterministic. */
 export const foldersWithIo: readonly string[] = [
   ...["archive", "cli", "config", "health", "host", "node", "object-store", "peer", "platform"],
+  ...["calls", "coordination", "process", "state-machine"],
   ...["server", "setup", "storage", "tls", "web"],
 ];
 const isDeterministic = (path: string): boolean => {

@@ -9,7 +9,7 @@ import type { Position } from "../../archive/catalog.ts";
 import type { Task } from "../../base/task.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
-import type { ReplayedState } from "../../node/snapshots/stored-state.ts";
+import type { ReplayedState } from "../stored-state.ts";
 import { emptyMembership } from "../../raft/types.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import { formatSlots, type SlotRange } from "../../shard-state/slots.ts";

@@ -9,7 +9,7 @@
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { readCommit } from "../../shard-entries/cross-shard/messages.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
-import { forEachCommand } from "../../node/requests/batch-reader.ts";
+import { forEachCommand } from "../../state-machine/batch-reader.ts";
 import { finalSuccessorOf } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";

@@ -9,7 +9,7 @@ import { readOpening } from "../../shard-entries/cross-shard/messages.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import type { CommandTable } from "../../engine/table.ts";
-import { forEachCommand } from "../../node/requests/batch-reader.ts";
+import { forEachCommand } from "../../state-machine/batch-reader.ts";
 import { shownArguments } from "../../server/messaging/shown-arguments.ts";
 import { prepareCommand } from "../../shard-entries/cross-shard/prepare.ts";
 

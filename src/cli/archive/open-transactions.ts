@@ -4,7 +4,7 @@ import { finishArgs } from "../../shard-entries/cross-shard/messages.ts";
 import { nobody } from "../../engine/call.ts";
 import { Execution } from "../../engine/execution.ts";
 import { assert } from "../../base/assert.ts";
-import { StateLoader } from "../../node/replica/state-loader.ts";
+import { StateLoader } from "../../state-machine/state-loader.ts";
 import { levelOf } from "../../raft/types.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { finalSuccessorOf } from "../../shard-state/remote-shard.ts";

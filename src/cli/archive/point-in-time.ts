@@ -3,7 +3,7 @@
 import { ArchiveError } from "../../archive/archive-error.ts";
 import { promiseOf } from "../../archive/task-promises.ts";
 import { usageError } from "../../config/config-error.ts";
-import type { ReplayedState } from "../../node/snapshots/stored-state.ts";
+import type { ReplayedState } from "../stored-state.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { numberFlag } from "../flags.ts";
 import { megabytes, type Progress } from "../progress.ts";

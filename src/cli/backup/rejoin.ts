@@ -8,7 +8,7 @@ import { clusterTokensIn } from "../../config/tokens.ts";
 import { adoptDefinitions } from "../../shard-entries/definition-entries.ts";
 import { keepSlots } from "../../shard-entries/shard-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { credentialsOf } from "../../node/configured.ts";
+import { credentialsOf } from "../../calls/credentials.ts";
 import { type Fate, fatesOf, inheritTransactions } from "../../shard-state/in-doubt.ts";
 import { finalSuccessorOf } from "../../shard-state/remote-shard.ts";
 import { formatSlots, rangesOf } from "../../shard-state/slots.ts";

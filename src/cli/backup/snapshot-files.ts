@@ -7,7 +7,7 @@ import { definitionsIn, pinsIn, shardIn } from "../../keyspace/snapshots/shard-i
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import type { KeyReceiver } from "../../keyspace/snapshots/snapshot-loader.ts";
 import { snapshotLoader } from "../../keyspace/snapshots/snapshot.ts";
-import { StateLoader, storageErrorOf } from "../../node/replica/state-loader.ts";
+import { StateLoader, storageErrorOf } from "../../state-machine/state-loader.ts";
 import { type Pins, slotOfKey } from "../../shard-state/pins.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";

@@ -8,7 +8,7 @@ import { splitArguments } from "../../base/split-arguments.ts";
 import { withoutMark } from "../../config/configuration-file.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
-import type { NoReply } from "../../node/requests/resp-client.ts";
+import type { NoReply } from "../../calls/resp-client.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { tokenAdvice } from "../encryption.ts";

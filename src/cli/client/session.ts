@@ -6,7 +6,7 @@
 
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
-import { type RemoteAnswer, RespClient } from "../../node/requests/resp-client.ts";
+import { type RemoteAnswer, RespClient } from "../../calls/resp-client.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import type { ReplyLimits, ReplyValue } from "../../resp/reply-parser.ts";
 import type { NodeTarget } from "../connection-flags.ts";

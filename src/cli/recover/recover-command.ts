@@ -6,7 +6,7 @@ import { basename, dirname, join } from "node:path";
 import type { Environment } from "../../base/environment.ts";
 import { startExitStatus, usageError } from "../../config/config-error.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { CommandFailure } from "../../node/replica/command-failure.ts";
+import { CommandFailure } from "../../state-machine/command-failure.ts";
 import { countOfSlots, formatSlots, slotCount } from "../../shard-state/slots.ts";
 import { shardNumbersAmong } from "../../storage/shard-folders.ts";
 import { withScratchFolder } from "../backup/scratch-folder.ts";

@@ -10,7 +10,7 @@ import type { CommandTable } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
 import type { ReadIndexAnswer } from "../../peer/read-index-codec.ts";
 import { type NodeId, noNode } from "../../raft/types.ts";
-import { confirmState } from "../replica/read-barrier.ts";
+import { confirmState } from "../../engine/requests/read-barrier.ts";
 import type { FollowingMember } from "./follower-reads.ts";
 
 export interface CatchUpOptions {

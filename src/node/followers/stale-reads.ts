@@ -13,7 +13,7 @@ import { hasHiddenKeys, keysOf } from "../../engine/keys-of.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex, Message } from "../../raft/types.ts";
 import type { Request } from "../../engine/requests/request.ts";
-import type { StateMachine } from "../replica/state-machine.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 import type { OpenQueries } from "../replica/open-queries.ts";
 import { readBegan } from "../../engine/requests/pending-work.ts";
 

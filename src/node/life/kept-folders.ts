@@ -22,7 +22,7 @@ import { discardedName, setAsideAmong, type SetAsideFolder } from "../../storage
 import { type HistoryVerdict, judgeHistory } from "../agreement/former-history.ts";
 import type { ClusterMember } from "../member/cluster-member.ts";
 import type { ClusterNodeOptions } from "../node-options.ts";
-import { callNode, replyOf } from "../requests/node-call.ts";
+import { callNode, replyOf } from "../../calls/node-call.ts";
 
 export interface KeptFolder {
   readonly path: string;

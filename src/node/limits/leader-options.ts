@@ -18,7 +18,7 @@ import {
   nodeBytesCeiling,
   type StreamSettings,
 } from "../../values/stream/stream-settings.ts";
-import type { StateMachine } from "../replica/state-machine.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 import type { EvictionOptions } from "./eviction.ts";
 
 /** Options that one command writes to the log together. */

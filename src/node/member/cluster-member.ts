@@ -73,13 +73,13 @@ import { Replica } from "../replica/replica.ts";
 import type { Disposition, Request, Requester } from "../../engine/requests/request.ts";
 import type { SnapshotExchange } from "../snapshots/snapshot-exchange.ts";
 import { SnapshotLending } from "../snapshots/snapshot-lending.ts";
-import { Sharding } from "../coordination/sharding.ts";
+import { Sharding } from "../../coordination/sharding.ts";
 import { SharedSettings } from "../replica/shared-settings.ts";
 import { DiskSpace } from "../snapshots/disk-space.ts";
 import { EntryGate } from "../space/entry-gate.ts";
 import { StaleReads } from "../followers/stale-reads.ts";
 import { startRaft } from "../replica/start-raft.ts";
-import { StateMachine } from "../replica/state-machine.ts";
+import { StateMachine } from "../../state-machine/state-machine.ts";
 import { StoppedScripts } from "../limits/stopped-scripts.ts";
 import { Ticks } from "../jobs/ticks.ts";
 import type { UnheardAnswers } from "../../forwarding/unheard-answers.ts";
@@ -224,10 +224,14 @@ export class ClusterMember {
     this.ownSnapshot = new OwnSnapshot({ ...options, member: this });
     this.users = new MemberUsers(this, options);
     this.leaderPriority = new LeaderPriority({ ...options, member: this });
-    const reactions = { noticeMembers: () => this.#noticeMembers(), changed: () => this.#changed() };
-    this.#parts = new Parts(Object.values(partTable({ ...options, ...reactions, member: this })));
+    this.#parts = this.#newParts();
     followOptions(config, this.raft, linkOptions);
     onLinkRulesChanged(config, (problemOf) => this.#closeLinks(problemOf));
+  }
+
+  #newParts(): Parts {
+    const own = { member: this, noticeMembers: () => this.#noticeMembers(), changed: () => this.#changed() };
+    return new Parts(Object.values(partTable({ ...this.#options, ...own })));
   }
 
   #closeLinks(problemOf: LinkJudge): void {

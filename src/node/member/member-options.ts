@@ -5,7 +5,7 @@ import type { ExecutionEvents } from "../../engine/execution-events.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import type { HeartbeatThread } from "../../peer/heartbeats/heartbeat-thread.ts";
 import type { LogIndex } from "../../raft/types.ts";
-import type { ShardEnvironment } from "../coordination/member.ts";
+import type { ShardEnvironment } from "../../coordination/member.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import type { ApplyMarkerStore } from "../../storage/notes/apply-marker.ts";

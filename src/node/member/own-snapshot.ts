@@ -2,7 +2,12 @@
 
 import { type DiskError, failureOf } from "../../storage/disk/disk.ts";
 import type { StorageError } from "../../storage/errors.ts";
-import { type LoadedState, type Loading, loadState, type PrepareTier } from "../replica/state-loader.ts";
+import {
+  type LoadedState,
+  type Loading,
+  loadState,
+  type PrepareTier,
+} from "../../state-machine/state-loader.ts";
 import { UndecodableValues } from "../replica/undecodable-values.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";

@@ -9,8 +9,8 @@
 import { isIpv4, isLoopbackHost } from "../../base/ip-address.ts";
 import type { Address } from "../../config/option.ts";
 import { parseAddress } from "../../config/parse-value.ts";
-import type { CallingNode } from "../requests/node-call.ts";
-import type { Route } from "../requests/resp-client.ts";
+import type { CallingNode } from "../../calls/node-call.ts";
+import type { Route } from "../../calls/resp-client.ts";
 import { findNodeAt, type FoundNode } from "./address-probe.ts";
 import { callTimeoutMsOf } from "./call-timeouts.ts";
 import { resolveAll } from "./join-addresses.ts";

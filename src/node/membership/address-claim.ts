@@ -13,8 +13,9 @@ import { duplicateAddress, helloArgs, isSameAddress, peerVersionOf, refusals } f
 import type { Member, NodeId } from "../../raft/types.ts";
 import type { RecordedNode } from "../../storage/recorded-node.ts";
 import { StorageError } from "../../storage/errors.ts";
-import { claimDelayMsOf, credentialsOf } from "../configured.ts";
-import { callRemote } from "../requests/remote-call.ts";
+import { claimDelayMsOf } from "../configured.ts";
+import { credentialsOf } from "../../calls/credentials.ts";
+import { callRemote } from "../../calls/remote-call.ts";
 
 /** A node that may be a copy. */
 export interface CopyFacts {

@@ -4,10 +4,10 @@ import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { addressErrors } from "../../resp/address-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
-import { credentialsOf } from "../configured.ts";
-import type { CallingNode } from "../requests/node-call.ts";
-import { callRemote } from "../requests/remote-call.ts";
-import type { RemoteAnswer, Route } from "../requests/resp-client.ts";
+import { credentialsOf } from "../../calls/credentials.ts";
+import type { CallingNode } from "../../calls/node-call.ts";
+import { callRemote } from "../../calls/remote-call.ts";
+import type { RemoteAnswer, Route } from "../../calls/resp-client.ts";
 import { type BootstrapState, bootstrapStateOf, textsOf } from "./bootstrap-state.ts";
 import { callTimeoutMsOf } from "./call-timeouts.ts";
 

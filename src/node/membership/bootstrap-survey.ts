@@ -13,7 +13,7 @@ import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import { refusalForNode } from "../../resp/link-errors.ts";
 import type { Network } from "../../peer/connection.ts";
-import type { RemoteAnswer } from "../requests/resp-client.ts";
+import type { RemoteAnswer } from "../../calls/resp-client.ts";
 import { type BootstrapState, bootstrapStateOf, textsOf } from "./bootstrap-state.ts";
 import { callTimeoutMsOf } from "./call-timeouts.ts";
 import { addressesOf, findSharedNames, type SharedName } from "./join-addresses.ts";

@@ -17,13 +17,13 @@ import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { replyOf } from "../requests/node-call.ts";
+import { replyOf } from "../../calls/node-call.ts";
 import type { AddressChoice } from "./address-choice.ts";
 import type { BootstrapState } from "./bootstrap-state.ts";
 import { BootstrapSurvey, type SeenNode } from "./bootstrap-survey.ts";
 import type { Network } from "../../peer/connection.ts";
-import { callRemote } from "../requests/remote-call.ts";
-import type { RemoteAnswer } from "../requests/resp-client.ts";
+import { callRemote } from "../../calls/remote-call.ts";
+import type { RemoteAnswer } from "../../calls/resp-client.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import { callTimeoutMsOf } from "./call-timeouts.ts";
 

@@ -6,7 +6,7 @@ import type { LogIndex, Membership } from "../../raft/types.ts";
 import { rejoinAdvice, StorageError } from "../../storage/errors.ts";
 import type { Log } from "../../storage/log/log.ts";
 import type { LostWrites } from "../../storage/notes/replacement-note.ts";
-import { forEachCommand } from "../requests/batch-reader.ts";
+import { forEachCommand } from "../../state-machine/batch-reader.ts";
 import { noteOf, type ReplacementBasis } from "./replacement.ts";
 
 /** Why a node must not continue under its id, on the word of a leader. */

@@ -16,8 +16,8 @@ import type { NodeId } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { refusalForNode } from "../../resp/link-errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { callRemote } from "../requests/remote-call.ts";
-import type { RemoteAnswer } from "../requests/resp-client.ts";
+import { callRemote } from "../../calls/remote-call.ts";
+import type { RemoteAnswer } from "../../calls/resp-client.ts";
 import type { Credentials } from "../../peer/hello.ts";
 
 export interface JoinOptions {

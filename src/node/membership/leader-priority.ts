@@ -8,7 +8,7 @@ import type { Config } from "../../config/config.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { levelOf, type Member, type NodeId, noNode } from "../../raft/types.ts";
-import { askLeader } from "../requests/node-call.ts";
+import { askLeader } from "../../calls/node-call.ts";
 
 /** What decides whether a node is fit to lead. */
 export interface ReplicaState {

@@ -24,7 +24,8 @@ import type { Identity } from "../../storage/notes/identity.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Administration } from "./administration.ts";
 import type { MemberWithLinks } from "./majority.ts";
-import { credentialsOf, namedOthers } from "../configured.ts";
+import { namedOthers } from "../configured.ts";
+import { credentialsOf } from "../../calls/credentials.ts";
 import { Joiner } from "./join.ts";
 
 /** Where a node is reached now that was reached at `before`; null for one that belongs to no cluster yet. */

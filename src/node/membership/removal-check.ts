@@ -6,8 +6,9 @@ import type { Logger } from "../../base/logger.ts";
 import type { MovedMember, Relocation } from "./relocation.ts";
 import { noNode } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
-import { credentialsOf, namedOthers } from "../configured.ts";
-import type { CallingNode } from "../requests/node-call.ts";
+import { namedOthers } from "../configured.ts";
+import { credentialsOf } from "../../calls/credentials.ts";
+import type { CallingNode } from "../../calls/node-call.ts";
 import { Joiner } from "./join.ts";
 
 export interface RemovalCheckOptions extends CallingNode {

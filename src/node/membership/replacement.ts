@@ -41,7 +41,8 @@ import type { DamagedNode, DataDirectory } from "../../storage/data-directory.ts
 import { StorageError } from "../../storage/errors.ts";
 import type { LostWrites, ReplacementNote } from "../../storage/notes/replacement-note.ts";
 import { drawNodeId } from "./administration.ts";
-import { credentialsOf, namedOthers } from "../configured.ts";
+import { namedOthers } from "../configured.ts";
+import { credentialsOf } from "../../calls/credentials.ts";
 import { joinTextOf } from "./former-member-search.ts";
 import { Joiner, type JoinResult } from "./join.ts";
 import type { Advertised } from "./relocation.ts";

@@ -14,10 +14,10 @@ import type { Transport } from "../../peer/transport.ts";
 import type { PeerStatus } from "../../raft/peers.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex, Member, NodeId } from "../../raft/types.ts";
-import { credentialsOf } from "../configured.ts";
-import type { CallingNode } from "../requests/node-call.ts";
-import { callRemote } from "../requests/remote-call.ts";
-import type { RemoteAnswer } from "../requests/resp-client.ts";
+import { credentialsOf } from "../../calls/credentials.ts";
+import type { CallingNode } from "../../calls/node-call.ts";
+import { callRemote } from "../../calls/remote-call.ts";
+import type { RemoteAnswer } from "../../calls/resp-client.ts";
 import { callTimeoutMsOf } from "./call-timeouts.ts";
 
 export interface StalledFollowersOptions extends CallingNode {

@@ -5,9 +5,9 @@ import type { CallsPort, DelegatedQuery, SentElsewhere } from "../../engine/port
 import type { CommandTable } from "../../engine/table.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { ClusterNodeOptions } from "../node-options.ts";
-import { askLeader, type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
+import { askLeader, type CallingNode, callNode, replyOf } from "../../calls/node-call.ts";
 import { askAs, type CommandTaker, writeAs } from "../../engine/requests/own-call.ts";
-import { type RemotePipeline, sendElsewhere } from "../requests/remote-call.ts";
+import { type RemotePipeline, sendElsewhere } from "../../calls/remote-call.ts";
 import type { Done } from "../../engine/requests/request.ts";
 import type { MemberSource } from "./member-source.ts";
 

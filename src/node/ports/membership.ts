@@ -7,7 +7,7 @@ import type { Newcomer } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noMajority } from "../membership/majority.ts";
 import type { NodeLife } from "../life/node-life.ts";
-import { askLeader, type CallingNode } from "../requests/node-call.ts";
+import { askLeader, type CallingNode } from "../../calls/node-call.ts";
 import type { Done } from "../../engine/requests/request.ts";
 import type { MemberSource } from "./member-source.ts";
 

@@ -19,7 +19,7 @@ import { isAfter, type LogIndex, type Member, type NodeId } from "../../raft/typ
 import { errors } from "../../resp/errors.ts";
 import { haltErrors } from "../../resp/halt-errors.ts";
 import type { ClusterMember } from "../member/cluster-member.ts";
-import { askLeader, callNode, replyOf } from "../requests/node-call.ts";
+import { askLeader, callNode, replyOf } from "../../calls/node-call.ts";
 import type { Done } from "../../engine/requests/request.ts";
 
 export interface HaltRecoveryOptions {

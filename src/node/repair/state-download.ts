@@ -6,9 +6,9 @@ import { callback, type Task } from "../../base/task.ts";
 import type { Address } from "../../config/option.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
-import { ConnectionPool } from "../requests/connection-pool.ts";
-import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
-import type { RemoteAnswer } from "../requests/resp-client.ts";
+import { ConnectionPool } from "../../calls/connection-pool.ts";
+import { type CallingNode, callNode, replyOf } from "../../calls/node-call.ts";
+import type { RemoteAnswer } from "../../calls/resp-client.ts";
 
 export const noAnswer = "it does not answer";
 

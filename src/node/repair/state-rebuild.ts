@@ -12,11 +12,16 @@ import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import { snapshotDamaged } from "../../storage/snapshots/snapshot-file.ts";
 import { clusterProblem } from "../../storage/snapshots/snapshot-store.ts";
-import { CommandFailure } from "../replica/command-failure.ts";
+import { CommandFailure } from "../../state-machine/command-failure.ts";
 import type { Replica } from "../replica/replica.ts";
-import { dropsValuesOf, isBeforeSkip, planForSkips } from "../replica/skipped-commands.ts";
-import { type LoadedState, type Loading, loadState, type PrepareTier } from "../replica/state-loader.ts";
-import { StateMachine } from "../replica/state-machine.ts";
+import { dropsValuesOf, isBeforeSkip, planForSkips } from "../../state-machine/skipped-commands.ts";
+import {
+  type LoadedState,
+  type Loading,
+  loadState,
+  type PrepareTier,
+} from "../../state-machine/state-loader.ts";
+import { StateMachine } from "../../state-machine/state-machine.ts";
 import { headOfState } from "../snapshots/snapshot-head.ts";
 import type { Tiering } from "../tier/tiering.ts";
 

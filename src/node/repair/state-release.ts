@@ -9,7 +9,7 @@ import { DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { ClusterMember } from "../member/cluster-member.ts";
 import { StateRebuild, type StateRebuildOptions } from "./state-rebuild.ts";
-import { CommandFailure } from "../replica/command-failure.ts";
+import { CommandFailure } from "../../state-machine/command-failure.ts";
 
 export interface StateReleaseOptions extends StateRebuildOptions {
   readonly logger: Logger;

@@ -9,13 +9,13 @@ import type { Raft } from "../../raft/raft.ts";
 import { isAfter, levelOf, type LogIndex } from "../../raft/types.ts";
 import { haltErrors } from "../../resp/halt-errors.ts";
 import { answerUnknown, answerWithError } from "../requests/refusals.ts";
-import { CommandFailure, type NamedCommand, withCorruptKey } from "./command-failure.ts";
+import { CommandFailure, type NamedCommand, withCorruptKey } from "../../state-machine/command-failure.ts";
 import { haltBefore, hasCorruptPages } from "./corrupt-entries.ts";
 import { EntryPrefetch } from "./entry-prefetch.ts";
 import type { EntryRunner } from "./entry-runner.ts";
 import type { Proposer } from "./proposer.ts";
 import type { Replica } from "./replica.ts";
-import type { EntryPlan } from "./state-machine.ts";
+import type { EntryPlan } from "../../state-machine/state-machine.ts";
 
 export interface ApplierOptions {
   readonly clock: Clock;

@@ -13,10 +13,10 @@ import type { Raft } from "../../raft/raft.ts";
 import { type CommandPosition, isAfter, type LogIndex, type MembershipRecord } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type ApplyMarkerStore, type FoundMarker, noMarker } from "../../storage/notes/apply-marker.ts";
-import { commandAt } from "../requests/batch-reader.ts";
-import { commandText, type NamedCommand, namedCommand } from "./command-failure.ts";
-import { planForSkips, type Skip, skipsIn } from "./skipped-commands.ts";
-import type { EntryPlan, StateMachine } from "./state-machine.ts";
+import { commandAt } from "../../state-machine/batch-reader.ts";
+import { commandText, type NamedCommand, namedCommand } from "../../state-machine/command-failure.ts";
+import { planForSkips, type Skip, skipsIn } from "../../state-machine/skipped-commands.ts";
+import type { EntryPlan, StateMachine } from "../../state-machine/state-machine.ts";
 import type { DatabaseKey } from "../../keyspace/keyspace.ts";
 
 export interface ApplyGuardOptions {

@@ -6,7 +6,7 @@ import type { Config } from "../../config/config.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex, Term } from "../../raft/types.ts";
 import type { DataLoading } from "./data-loading.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 
 export interface ApplyLagOptions {
   readonly clock: Pick<Clock, "monotonicMs">;

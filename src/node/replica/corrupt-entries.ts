@@ -8,11 +8,11 @@ import type { CommandTable } from "../../engine/table.ts";
 import type { DatabaseKey, Keyspace } from "../../keyspace/keyspace.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { errorFor } from "../../resp/errors.ts";
-import { bodyStartOf } from "../requests/batch-reader.ts";
+import { bodyStartOf } from "../../state-machine/batch-reader.ts";
 import type { CorruptionHalt } from "./apply-guard.ts";
-import { CallInEntry } from "./call-in-entry.ts";
-import { type NamedCommand, namedCommand, withCorruptKey } from "./command-failure.ts";
-import type { EntryPlan } from "./state-machine.ts";
+import { CallInEntry } from "../../state-machine/call-in-entry.ts";
+import { type NamedCommand, namedCommand, withCorruptKey } from "../../state-machine/command-failure.ts";
+import type { EntryPlan } from "../../state-machine/state-machine.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 
 /** False if no command can need a value that is known to be corrupt. O(1). */

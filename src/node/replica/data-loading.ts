@@ -7,7 +7,7 @@ import type { Logger } from "../../base/logger.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { hasFinalRole, type LogIndex } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 
 export interface LoadingStatus {
   /** Since 1970. */

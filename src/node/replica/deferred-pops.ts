@@ -29,7 +29,7 @@ import type { Fullness } from "./fullness.ts";
 import type { LogTime } from "./log-time.ts";
 import type { Reads } from "./reads.ts";
 import { SeenTimeWriter } from "./seen-time-writer.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 
 export interface DeferredPopsOptions {
   readonly blocked: BlockedRequests;

@@ -4,10 +4,10 @@ import type { CommandTable } from "../../engine/table.ts";
 import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { Log } from "../../storage/log/log.ts";
-import { CallInEntry } from "./call-in-entry.ts";
+import { CallInEntry } from "../../state-machine/call-in-entry.ts";
 import type { Proposer } from "./proposer.ts";
-import type { StateMachine } from "./state-machine.ts";
-import { bodyStartOf } from "../requests/batch-reader.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
+import { bodyStartOf } from "../../state-machine/batch-reader.ts";
 import { prefetchCall } from "./call-prefetch.ts";
 
 export interface EntryPrefetchOptions {

@@ -6,13 +6,13 @@ import type { Clock } from "../../base/clock.ts";
 import { returnedId } from "../../engine/call.ts";
 import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 import type { LogIndex } from "../../raft/types.ts";
-import { bodyStartOf } from "../requests/batch-reader.ts";
+import { bodyStartOf } from "../../state-machine/batch-reader.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import { openQueryId, type Reads } from "./reads.ts";
 import type { Request, Requester } from "../../engine/requests/request.ts";
-import { prefetch } from "./key-prefetch.ts";
-import type { StateMachine } from "./state-machine.ts";
+import { prefetch } from "../../state-machine/key-prefetch.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 import { becameRead, writeEnded } from "../../engine/requests/pending-work.ts";
 import type { WriteTrace } from "../requests/write-trace.ts";
 

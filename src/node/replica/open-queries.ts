@@ -11,7 +11,7 @@ import type { Continuation, ReadObstacle } from "../../engine/ports/continuation
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 import { readEnded } from "../../engine/requests/pending-work.ts";
 import type { Request, Requester } from "../../engine/requests/request.ts";
 import type { Config } from "../../config/config.ts";

@@ -5,7 +5,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Config } from "../../config/config.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex, Term } from "../../raft/types.ts";
-import { allowanceBytes } from "../requests/allowance-codec.ts";
+import { allowanceBytes } from "../../state-machine/allowance-codec.ts";
 import type { GroupCommit } from "../requests/group-commit.ts";
 import type { Batch, Intake } from "../requests/intake.ts";
 import { Proposal, ProposalQueue } from "../requests/proposal-queue.ts";
@@ -15,7 +15,7 @@ import type { Fullness } from "./fullness.ts";
 import type { LogTime } from "./log-time.ts";
 import type { Reads } from "./reads.ts";
 import type { ReplicaEvents, ReplicaOptions, SpaceGate } from "./replica-options.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 
 export interface ProposerOptions {
   readonly config: Config;

@@ -6,7 +6,7 @@ import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { LogTime } from "./log-time.ts";
 import type { Reads } from "./reads.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 
 export interface ReadTimeoutsOptions {
   readonly clock: Clock;

@@ -5,7 +5,7 @@ import { seenArgs, seenCommand } from "../../commands/streams/seen-times.ts";
 import { ownWrite } from "../../engine/requests/own-call.ts";
 import type { Intake } from "../requests/intake.ts";
 import type { Fullness } from "./fullness.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 
 export interface SeenTimeWriterOptions {
   readonly clock: Pick<Clock, "monotonicMs">;

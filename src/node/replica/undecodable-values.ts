@@ -11,8 +11,8 @@ import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import { droppedValuesName, writeDroppedValues } from "../../storage/notes/dropped-values.ts";
 import type { Replica } from "./replica.ts";
-import { dropsValuesOf } from "./skipped-commands.ts";
-import type { LoadedState } from "./state-loader.ts";
+import { dropsValuesOf } from "../../state-machine/skipped-commands.ts";
+import type { LoadedState } from "../../state-machine/state-loader.ts";
 
 export interface UndecodableValuesOptions {
   readonly disk: Disk;

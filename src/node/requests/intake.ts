@@ -9,7 +9,7 @@
 import { recordHeaderBytes } from "../../storage/log/record.ts";
 import { commandsPerEntryMax } from "../../engine/waiting/waiter-ids.ts";
 import type { Allowance } from "../../engine/limits/allowance.ts";
-import { BatchBuilder } from "./batch.ts";
+import { BatchBuilder } from "../../state-machine/batch.ts";
 import { type Request, type Requester, takeReadsOf } from "../../engine/requests/request.ts";
 import { readBegan, readsBecameWrites, writeBegan } from "../../engine/requests/pending-work.ts";
 

@@ -31,7 +31,7 @@ import { type Disk, DiskError, failureOf } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { SnapshotHead, SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
 import type { Replica } from "../replica/replica.ts";
-import { isBeforeSkip } from "../replica/skipped-commands.ts";
+import { isBeforeSkip } from "../../state-machine/skipped-commands.ts";
 import type { Done } from "../../engine/requests/request.ts";
 import type { DiskSpace } from "./disk-space.ts";
 import type { Tiering } from "../tier/tiering.ts";

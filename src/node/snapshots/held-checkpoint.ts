@@ -14,7 +14,7 @@ import {
 } from "../../storage/snapshots/snapshot-file.ts";
 import { TierDirectory } from "../../storage/tier/tier-directory.ts";
 import { TierFiles } from "../../storage/tier/tier-files.ts";
-import type { StateSource } from "../replica/state-loader.ts";
+import type { StateSource } from "../../state-machine/state-loader.ts";
 import { readManifest, readerOf } from "../tier/checkpoint-files.ts";
 import { CorruptValueError } from "../../base/corrupt-value.ts";
 import { StorageError } from "../../storage/errors.ts";

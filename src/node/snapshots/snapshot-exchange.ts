@@ -21,7 +21,12 @@ import { StorageError } from "../../storage/errors.ts";
 import { snapshotDamaged, SnapshotReader, type SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
 import { clusterProblem, snapshotPointOf } from "../../storage/snapshots/snapshot-store.ts";
 import type { Replica } from "../replica/replica.ts";
-import { type LoadedState, type Loading, loadState, type PrepareTier } from "../replica/state-loader.ts";
+import {
+  type LoadedState,
+  type Loading,
+  loadState,
+  type PrepareTier,
+} from "../../state-machine/state-loader.ts";
 import type { DiskSpace } from "./disk-space.ts";
 import type { Tiering } from "../tier/tiering.ts";
 import type { Compactor } from "./compactor.ts";

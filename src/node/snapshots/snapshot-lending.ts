@@ -18,7 +18,7 @@ import { witnessErrors } from "../../resp/witness-errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError, type DiskFile } from "../../storage/disk/disk.ts";
 import type { SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
-import { confirmState } from "../replica/read-barrier.ts";
+import { confirmState } from "../../engine/requests/read-barrier.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Tiering } from "../tier/tiering.ts";
 import type { Compactor } from "./compactor.ts";

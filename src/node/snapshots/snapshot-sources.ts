@@ -22,9 +22,9 @@ import { type Disk, DiskError, failureOf } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { SnapshotHead } from "../../storage/snapshots/snapshot-file.ts";
 import type { Replica } from "../replica/replica.ts";
-import { isBeforeSkip } from "../replica/skipped-commands.ts";
-import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
-import type { RemoteAnswer } from "../requests/resp-client.ts";
+import { isBeforeSkip } from "../../state-machine/skipped-commands.ts";
+import { type CallingNode, callNode, replyOf } from "../../calls/node-call.ts";
+import type { RemoteAnswer } from "../../calls/resp-client.ts";
 import type { Tiering } from "../tier/tiering.ts";
 import type { Compactor } from "./compactor.ts";
 import {

@@ -24,7 +24,7 @@ import {
 import { manifestChunks } from "../../storage/tier/manifest.ts";
 import type { Segment } from "../../storage/tier/segments.ts";
 import type { TierFiles } from "../../storage/tier/tier-files.ts";
-import { storageErrorOf } from "../replica/state-loader.ts";
+import { storageErrorOf } from "../../state-machine/state-loader.ts";
 import { filesOf } from "../tier/tiering.ts";
 import { LiveSnapshot } from "./live-snapshot.ts";
 import { CorruptValueError } from "../../base/corrupt-value.ts";

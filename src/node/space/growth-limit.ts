@@ -7,7 +7,7 @@ import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
 import { type LogIndex, noNode } from "../../raft/types.ts";
 import type { ClusterMember } from "../member/cluster-member.ts";
-import { itemBytesOf } from "../requests/batch.ts";
+import { itemBytesOf } from "../../state-machine/batch.ts";
 import type { Request } from "../../engine/requests/request.ts";
 
 export interface GrowthLimitOptions {

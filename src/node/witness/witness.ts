@@ -16,8 +16,8 @@ import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { ClusterMember } from "../member/cluster-member.ts";
 import { SharedSettings } from "../replica/shared-settings.ts";
-import { ConnectionPool } from "../requests/connection-pool.ts";
-import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
+import { ConnectionPool } from "../../calls/connection-pool.ts";
+import { type CallingNode, callNode, replyOf } from "../../calls/node-call.ts";
 import { takeWitnessState } from "./witness-state.ts";
 
 export interface WitnessOptions extends CallingNode {

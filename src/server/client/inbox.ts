@@ -17,7 +17,7 @@ import type { Messaging } from "../messaging/messaging.ts";
 import type { PushMessage } from "../messaging/push-message.ts";
 import { Subscriber } from "../messaging/subscriber.ts";
 import type { TrackingClient } from "../messaging/tracking.ts";
-import { expectsEviction } from "../../node/configured.ts";
+import { expectsEviction } from "../../coordination/cross-shard/eviction-waits.ts";
 
 /** The kinds of subscriptions. */
 const subscriptionKinds = ["channel", "pattern", "shard"] as const;

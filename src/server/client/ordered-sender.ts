@@ -16,8 +16,8 @@ import {
   batchCallsMax,
   type BatchResult,
   type PipelinedCall,
-} from "../../node/coordination/cross-shard/pipeline-batches.ts";
-import { scriptRoundsMin } from "../../node/coordination/cross-shard/script-threshold.ts";
+} from "../../coordination/cross-shard/pipeline-batches.ts";
+import { scriptRoundsMin } from "../../coordination/cross-shard/script-threshold.ts";
 import type { Client } from "./client.ts";
 import type { ShardPlace } from "./shard-place.ts";
 

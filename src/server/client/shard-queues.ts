@@ -21,7 +21,7 @@ import { argsWithRest, blockingOf, verdictOnHeld } from "./held-blocking.ts";
 import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
-import { shaOf } from "../../node/coordination/cross-shard/scripts.ts";
+import { shaOf } from "../../coordination/cross-shard/scripts.ts";
 import {
   type AdmittingLeader,
   mustWait,

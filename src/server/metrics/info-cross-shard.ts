@@ -1,7 +1,7 @@
 // What INFO shows about commands that use several shards.
 
 import type { KeyspaceStatus } from "../../node/status/status.ts";
-import type { CrossShardStatus } from "../../node/coordination/cross-shard/status.ts";
+import type { CrossShardStatus } from "../../coordination/cross-shard/status.ts";
 import type { Field, Section } from "./info-section.ts";
 
 /** The section is left out while the cluster has one shard, for which `status` is null. */

@@ -13,7 +13,7 @@ import type {
   NodeLinks,
   RoleCertificates,
 } from "../../engine/ports/restart-links.ts";
-import { credentialsOf } from "../../node/configured.ts";
+import { credentialsOf } from "../../calls/credentials.ts";
 import type { NodeLife } from "../../node/life/node-life.ts";
 import { advertisedAddress } from "../../node/membership/advertised-address.ts";
 import type { Network } from "../../peer/connection.ts";

@@ -4,7 +4,7 @@
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { findNodeAt, type FoundNode } from "../../node/membership/address-probe.ts";
-import type { CallingNode } from "../../node/requests/node-call.ts";
+import type { CallingNode } from "../../calls/node-call.ts";
 
 const refusal = /^(no TLS|NOAUTH|WRONGPASS|DENIED|ERR)\b/;
 

@@ -5,7 +5,7 @@ import { byteStringOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { callRemote } from "../../node/requests/remote-call.ts";
+import { callRemote } from "../../calls/remote-call.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";

@@ -10,7 +10,7 @@ import { Progress } from "../../../src/cli/progress.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { DefinitionVersions } from "../../../src/keyspace/definition-versions.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { writeState } from "../../../src/node/snapshots/stored-state.ts";
+import { writeState } from "../../../src/cli/stored-state.ts";
 import { emptyMembership } from "../../../src/raft/types.ts";
 import { unknownNode } from "../../../src/shard-state/remote-shard.ts";
 import { Shard } from "../../../src/shard-state/shard.ts";

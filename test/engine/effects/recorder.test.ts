@@ -13,7 +13,7 @@ import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { CollectionFullError } from "../../../src/values/collections/text-limits.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { ReplicationStream } from "../../../src/keyspace/replication/replication-stream.ts";
-import { StreamConsumer } from "../../../src/node/replica/stream-consumer.ts";
+import { StreamConsumer } from "../../../src/state-machine/stream-consumer.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { CommandHarness, startMs } from "../../commands/harness.ts";
 import { EffectLog } from "./effect-log.ts";

@@ -4,7 +4,7 @@
 import { expect } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { StateLoader } from "../../../src/node/replica/state-loader.ts";
+import { StateLoader } from "../../../src/state-machine/state-loader.ts";
 import { ReadOnlyDisk } from "../../../src/storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../../src/storage/snapshots/snapshot-file.ts";
 import { RespClient } from "../../support/resp-client.ts";

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "bun:test";
 import { StaleReads } from "../../../src/node/followers/stale-reads.ts";
-import { StateMachine } from "../../../src/node/replica/state-machine.ts";
+import { StateMachine } from "../../../src/state-machine/state-machine.ts";
 import type { AppendEntries, Role } from "../../../src/raft/types.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { commands, RecordingRequester } from "../recording-requester.ts";

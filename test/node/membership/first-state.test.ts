@@ -3,7 +3,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { Config } from "../../../src/config/config.ts";
 import { firstSlotsOf } from "../../../src/node/configured.ts";
 import { firstState, usersOverruled } from "../../../src/node/membership/first-state.ts";
-import { StateLoader } from "../../../src/node/replica/state-loader.ts";
+import { StateLoader } from "../../../src/state-machine/state-loader.ts";
 import { DataDirectory } from "../../../src/storage/data-directory.ts";
 import type { Identity } from "../../../src/storage/notes/identity.ts";
 import { SnapshotReader } from "../../../src/storage/snapshots/snapshot-file.ts";

@@ -7,8 +7,8 @@ import { nobody } from "../../../src/engine/call.ts";
 import { limitsArgs } from "../../../src/commands/server/limits.ts";
 import { featureLevel } from "../../../src/base/version.ts";
 import { keyspaceChunks, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
-import { StateMachine } from "../../../src/node/replica/state-machine.ts";
-import { BatchBuilder } from "../../../src/node/requests/batch.ts";
+import { StateMachine } from "../../../src/state-machine/state-machine.ts";
+import { BatchBuilder } from "../../../src/state-machine/batch.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { commands } from "../recording-requester.ts";
 

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
-import { BatchBuilder } from "../../../src/node/requests/batch.ts";
+import { BatchBuilder } from "../../../src/state-machine/batch.ts";
 import { BlockedRequests } from "../../../src/node/requests/blocked-requests.ts";
 import { EntryRunner } from "../../../src/node/replica/entry-runner.ts";
 import type { Request } from "../../../src/engine/requests/request.ts";
-import { StateMachine } from "../../../src/node/replica/state-machine.ts";
+import { StateMachine } from "../../../src/state-machine/state-machine.ts";
 import { commands, RecordingRequester } from "../recording-requester.ts";
 
 const commandCount = 100;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { batchProblem } from "../../../src/node/requests/batch-reader.ts";
+import { batchProblem } from "../../../src/state-machine/batch-reader.ts";
 import { readEntries } from "../../../src/node/replica/received-entries.ts";
-import { StateMachine } from "../../../src/node/replica/state-machine.ts";
+import { StateMachine } from "../../../src/state-machine/state-machine.ts";
 import type { AppendEntries } from "../../../src/raft/types.ts";
 import type { Log } from "../../../src/storage/log/log.ts";
 import { batchOf, type ForgedPlace, recordOf } from "../../hostile/forgery.ts";

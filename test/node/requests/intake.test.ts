@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/engine/table.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { forEachCommand } from "../../../src/node/requests/batch-reader.ts";
+import { forEachCommand } from "../../../src/state-machine/batch-reader.ts";
 import { type Batch, batchBytesMax, Intake } from "../../../src/node/requests/intake.ts";
 import { Request, type Requester } from "../../../src/engine/requests/request.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";

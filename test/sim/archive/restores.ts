@@ -8,7 +8,7 @@ import { slotSources } from "../../../src/cli/backup/slot-sources.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { digestOfValue } from "../../../src/commands/debug/redis-digest.ts";
 import { CommandTable } from "../../../src/engine/table.ts";
-import { StateLoader } from "../../../src/node/replica/state-loader.ts";
+import { StateLoader } from "../../../src/state-machine/state-loader.ts";
 import { slotOfKey } from "../../../src/shard-state/pins.ts";
 import { Shard } from "../../../src/shard-state/shard.ts";
 import { SnapshotReader } from "../../../src/storage/snapshots/snapshot-file.ts";

@@ -4,7 +4,7 @@ import { listOf } from "../../peer/frame-items.ts";
 import { connectDirectly } from "../world/direct-connection.ts";
 import { expect, spyOn, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { forEachCommand } from "../../../src/node/requests/batch-reader.ts";
+import { forEachCommand } from "../../../src/state-machine/batch-reader.ts";
 import { ReplyParser } from "../../../src/resp/reply-parser.ts";
 import { encodeRequests } from "../../../src/resp/request-encoder.ts";
 import { long, sized } from "../../support/long-tests.ts";

@@ -6,7 +6,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { Config } from "../../../src/config/config.ts";
 import { applyRole } from "../../../src/config/gateway-role.ts";
 import { applyStandalone } from "../../../src/config/standalone.ts";
-import { ServingGateway } from "../../../src/serving-gateway.ts";
+import { GatewayAssembly } from "../../../src/process/gateway-assembly.ts";
 import type { Station } from "../world/virtual-network.ts";
 import { adopt, loadSettings, type Settings, virtualHost } from "../world/virtual-process.ts";
 import { MachineClocks, VirtualClock } from "../world/virtual-time.ts";
@@ -22,7 +22,7 @@ export interface VirtualGatewayOptions {
 export class VirtualGateway implements Station {
   readonly name: string;
   readonly busyMs = 0;
-  readonly serving: ServingGateway;
+  readonly serving: GatewayAssembly;
   readonly #world: VirtualWorld;
   #isAlive = true;
   /** What happens while the process is frozen. */
@@ -37,7 +37,7 @@ export class VirtualGateway implements Station {
     loadSettings(config, { role: "gateway", ...settings });
     const error = applyRole(config) ?? applyStandalone(config);
     assert(error === null, `the options of a gateway to be accepted: ${error}`);
-    this.serving = new ServingGateway({
+    this.serving = new GatewayAssembly({
       ...virtualHost,
       config,
       configFile: null,

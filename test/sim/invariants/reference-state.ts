@@ -6,10 +6,10 @@
 
 import type { CommandTable } from "../../../src/engine/table.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
-import { forEachCommand } from "../../../src/node/requests/batch-reader.ts";
-import type { LoadedState } from "../../../src/node/replica/state-loader.ts";
-import { planForSkips, type Skip } from "../../../src/node/replica/skipped-commands.ts";
-import { StateMachine } from "../../../src/node/replica/state-machine.ts";
+import { forEachCommand } from "../../../src/state-machine/batch-reader.ts";
+import type { LoadedState } from "../../../src/state-machine/state-loader.ts";
+import { planForSkips, type Skip } from "../../../src/state-machine/skipped-commands.ts";
+import { StateMachine } from "../../../src/state-machine/state-machine.ts";
 import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import type { Log } from "../../../src/storage/log/log.ts";
 import { LogDamagedError } from "../../../src/storage/errors.ts";

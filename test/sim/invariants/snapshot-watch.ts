@@ -3,7 +3,7 @@
 // it, it must load to what the log gives at its index, with the configuration as of then. And the log goes on from there.
 
 import type { ClusterMember } from "../../../src/node/member/cluster-member.ts";
-import { type LoadedState, StateLoader } from "../../../src/node/replica/state-loader.ts";
+import { type LoadedState, StateLoader } from "../../../src/state-machine/state-loader.ts";
 import { storedSnapshot } from "../../../src/node/snapshots/held-checkpoint.ts";
 import type { LogIndex, NodeId } from "../../../src/raft/types.ts";
 import { type Disk, DiskError } from "../../../src/storage/disk/disk.ts";

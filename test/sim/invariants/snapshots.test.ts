@@ -4,7 +4,7 @@
 import { expect, test } from "bun:test";
 import { assert } from "../../../src/base/assert.ts";
 import { keyspaceChunks } from "../../../src/keyspace/snapshots/snapshot.ts";
-import type { LoadedState } from "../../../src/node/replica/state-loader.ts";
+import type { LoadedState } from "../../../src/state-machine/state-loader.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot-file.ts";
 import type { Settings } from "../world/virtual-process.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";

@@ -17,9 +17,9 @@
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/engine/table.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
-import { planForSkips } from "../../../src/node/replica/skipped-commands.ts";
+import { planForSkips } from "../../../src/state-machine/skipped-commands.ts";
 import type { ClusterMember } from "../../../src/node/member/cluster-member.ts";
-import { StateMachine } from "../../../src/node/replica/state-machine.ts";
+import { StateMachine } from "../../../src/state-machine/state-machine.ts";
 import { FrameParser, frameType } from "../../../src/peer/frame.ts";
 import { decodeMessage } from "../../../src/peer/message-codec.ts";
 import { requestsIn, responsesIn } from "../../peer/frame-items.ts";

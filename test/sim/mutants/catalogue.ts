@@ -356,7 +356,7 @@ const sessions: readonly Mutant[] = [
       "a follower does not find its own writes in the log, and sends them again when the leader has died",
     edits: [
       {
-        file: "node/replica/state-machine.ts",
+        file: "state-machine/state-machine.ts",
         find: "passed !== null && originNode === passed.node",
         replace: "passed !== null && originNode !== passed.node",
       },
@@ -523,7 +523,7 @@ const snapshots: readonly Mutant[] = [
     summary: "the last entry that a snapshot covers is applied once more",
     edits: [
       {
-        file: "node/replica/state-machine.ts",
+        file: "state-machine/state-machine.ts",
         find: "    this.#begunIndex = head.point.index;\n",
         replace: "    this.#begunIndex = head.point.index - 1;\n",
       },

@@ -8,7 +8,7 @@ function mutant(name: string, summary: string, ...edits: Mutant["edits"]): Mutan
 
 export const crossShard: readonly Mutant[] = [
   mutant("lock-times-out", "a participant whose home does not answer drops its part", {
-    file: "node/coordination/cross-shard/resolver.ts",
+    file: "coordination/cross-shard/resolver.ts",
     find: "const decided = shard.departed.has(home)\n      ? null",
     replace:
       "if (home !== shard.id) return void (yield* this.#ask(shard.id, finishArgs(0, id, null)));\nconst decided = false ? null",
@@ -17,12 +17,12 @@ export const crossShard: readonly Mutant[] = [
     "read-ignores-lock",
     "a read does not wait for the locks on its keys",
     {
-      file: "node/coordination/cross-shard/lock-queue.ts",
+      file: "coordination/cross-shard/lock-queue.ts",
       find: "if (!isLocked && !this.#givesWay(transactions, request)) return false;",
       replace: "if (!isLocked || !request.isWrite) return false;",
     },
     {
-      file: "node/replica/state-machine.ts",
+      file: "state-machine/state-machine.ts",
       find: "transactions.prepared.size === 0",
       replace: "!call.command.flags.includes('write')",
     },
@@ -38,12 +38,12 @@ export const crossShard: readonly Mutant[] = [
     },
   ),
   mutant("decision-forgotten-early", "a commit is forgotten before all participants have finished", {
-    file: "node/coordination/cross-shard/two-phase-commit.ts",
+    file: "coordination/cross-shard/two-phase-commit.ts",
     find: "    session.counts.commits++;\n",
     replace: "    session.counts.commits++;\n    session.finished(plan.home, this.#id, 0);\n",
   }),
   mutant("no-second-read-round", "a read of several shards is answered after its first round", {
-    file: "node/coordination/cross-shard/validated-read.ts",
+    file: "coordination/cross-shard/validated-read.ts",
     find: "if (openings.length > 1) {",
     replace: "if (openings.length < 0) {",
   }),
@@ -53,7 +53,7 @@ export const crossShard: readonly Mutant[] = [
     replace: "this.#isOrdered = false;",
   }),
   mutant("pipeline-passes-script", "a shard commits its scripts behind one that another shard has left out", {
-    file: "node/coordination/cross-shard/pipeline-trial.ts",
+    file: "coordination/cross-shard/pipeline-trial.ts",
     find: "      this.callCount = at;\n",
     replace:
       "      this.callCount = at;\n      for (const [id, { count }] of trials) counts.set(id, count);\n",

@@ -74,7 +74,7 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "node/coordination/outgoing-keys.ts",
+        file: "coordination/outgoing-keys.ts",
         find: 'return count === 0 ? "nothing" : "little";',
         replace: 'return "nothing";',
       },
@@ -92,7 +92,7 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "node/coordination/migration-driver.ts",
+        file: "coordination/migration-driver.ts",
         find: "!isLast || pieceCount <= this.#doubtfulCount ||",
         replace: "!isLast ||",
       },

@@ -47,7 +47,7 @@ export const pinsAndSearch: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "node/coordination/cross-shard/all-keys.ts",
+        file: "coordination/cross-shard/all-keys.ts",
         find: "for (let round = 0; round === 0 || isOpen.includes(1); round++) {",
         replace: "for (let round = 0; round === 0; round++) {",
       },

@@ -45,7 +45,7 @@ export const takeovers: readonly Mutant[] = [
     isAboutTakeovers: true,
     edits: [
       {
-        file: "node/coordination/sharding.ts",
+        file: "coordination/sharding.ts",
         find: "if (this.lostShards.isHolding &&",
         replace: "if (false &&",
       },
@@ -57,7 +57,7 @@ export const takeovers: readonly Mutant[] = [
     isAboutTakeovers: true,
     edits: [
       {
-        file: "node/coordination/lost-shard-watch.ts",
+        file: "coordination/lost-shard-watch.ts",
         find: "if (shard.lost.size > 0) this.#notifyLost",
         replace: "if (shard.lost.size < 0) this.#notifyLost",
       },

@@ -2,7 +2,7 @@
 
 import type { SeededRandom } from "../../../src/base/random.ts";
 import { gossipArgs } from "../../../src/shard-entries/shard-entries.ts";
-import { gossipOfMember } from "../../../src/node/coordination/shard-gossip.ts";
+import { gossipOfMember } from "../../../src/coordination/shard-gossip.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import type { Shard } from "../../../src/shard-state/shard.ts";
 import { formatSlots, rangesOf, slotCount, type SlotRange } from "../../../src/shard-state/slots.ts";

@@ -15,11 +15,11 @@ import { Config } from "../../../src/config/config.ts";
 import { findOption } from "../../../src/config/options.ts";
 import type { ClusterNode } from "../../../src/node/cluster-node.ts";
 import type { Server } from "../../../src/server/server.ts";
-import { CommandFailure } from "../../../src/node/replica/command-failure.ts";
-import type { Siblings } from "../../../src/node/coordination/member.ts";
+import { CommandFailure } from "../../../src/state-machine/command-failure.ts";
+import type { Siblings } from "../../../src/coordination/member.ts";
 import type { ApplyMarkerStore } from "../../../src/storage/notes/apply-marker.ts";
 import { advertisedAddress, announceableHosts } from "../../../src/node/membership/advertised-address.ts";
-import { ServingNode, type ServingNodeOptions } from "../../../src/serving-node.ts";
+import { NodeAssembly, type NodeAssemblyOptions } from "../../../src/process/node-assembly.ts";
 import { DiskError } from "../../../src/storage/disk/disk.ts";
 import { StorageError } from "../../../src/storage/errors.ts";
 import { type MemoryDisk, PowerCut } from "../../storage/memory-disk.ts";
@@ -120,7 +120,7 @@ export class VirtualProcess implements Station {
   busyMs = 0;
   /** It ends when it reads a damaged value, so nobody else may read its values. */
   hasDamagedTier = false;
-  readonly #serving: ServingNode;
+  readonly #serving: NodeAssembly;
   readonly #options: ProcessOptions;
   #alive = true;
   #inStep = false;
@@ -140,7 +140,7 @@ export class VirtualProcess implements Station {
     const store = options.isForPeersOnly ? null : network.objectStore;
     loadSettings(this.config, { ...store?.settings, ...options.settings });
     applyStandalone(this.config);
-    this.#serving = new ServingNode({
+    this.#serving = new NodeAssembly({
       config: this.config,
       configFile: null,
       clock: this.clock,
@@ -351,7 +351,7 @@ export function adopt(server: Server, end: VirtualEnd): EndHandlers {
 function addressesOf(
   config: Config,
   { name, network }: ProcessOptions,
-): Pick<ServingNodeOptions, "advertised" | "announceableHosts"> {
+): Pick<NodeAssemblyOptions, "advertised" | "announceableHosts"> {
   const cards = network.cards.addresses.get(name);
   if (cards === undefined && network.ipAddressOf(name) === undefined)
     return { advertised: () => config.get("addr") ?? { host: network.addressOf(name), port: virtualPort } };

@@ -70,6 +70,8 @@ export class VoterCount {
   readonly #leavingUntilMs = new Map<NodeId, number>();
   /** When each spare was last seen not to be ready. */
   readonly #unreadyMs = new Map<NodeId, number>();
+  /** The last term in which this node has served as the leader, and since when. */
+  #led = { term: 0, sinceMs: 0 };
   /** The voter that is to become a spare once an older member votes again; 0 for none. */
   #standInId: NodeId = 0;
   #isChanging = false;
@@ -131,6 +133,9 @@ export class VoterCount {
     const { members } = member.raft.membership;
     const nowMs = clock.monotonicMs();
     this.#standInId = 0;
+    // A spare that is shutting down may have said so only to the former leader.
+    if (this.#led.term !== member.raft.currentTerm)
+      this.#led = { term: member.raft.currentTerm, sinceMs: nowMs };
     for (const spare of followers.filter(({ isSpare }) => isSpare)) {
       if (!spare.isReady) this.#unreadyMs.set(spare.id, nowMs);
       const newest = members.findLastIndex(
@@ -138,7 +143,7 @@ export class VoterCount {
       );
       if (!spare.isReady || newest < members.findIndex(({ id }) => id === spare.id)) continue;
       member.wake();
-      if (nowMs - (this.#unreadyMs.get(spare.id) ?? -Infinity) < steadyMs) continue;
+      if (nowMs - Math.max(this.#unreadyMs.get(spare.id) ?? 0, this.#led.sinceMs) < steadyMs) continue;
       this.#standInId = members[newest]!.id;
       const text = `Promoting node ${describeMember(spare)}, which has been a member for longer than node ${describeMember(members[newest]!)}`;
       return { change: { kind: "allow-promotion", id: spare.id }, text };

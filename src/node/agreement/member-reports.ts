@@ -60,10 +60,13 @@ export class MemberReports implements ReportListener {
   tick(): void {
     const { clock, member } = this.#options;
     this.history.tick();
-    const usualMs = this.#isIdle() ? idleIntervalMs : intervalMs;
+    const isIdle = this.#isIdle();
     for (const { id } of member.members) {
       if (id === member.id) continue;
       const isUrgent = member.transport.isContested(id) || this.history.isWaitingFor(id);
+      // A member that catches up does so without a change of this node's log.
+      const usualMs =
+        isIdle && this.history.securedIndexOf(id) >= member.raft.commitIndex ? idleIntervalMs : intervalMs;
       if (clock.monotonicMs() - (this.#askedMs.get(id) ?? -Infinity) >= (isUrgent ? repeatMs : usualMs))
         this.ask(id);
     }

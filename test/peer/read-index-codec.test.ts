@@ -22,7 +22,7 @@ describe("the frames of a read index", () => {
     expect(decodeQuestion([7, 3], 1)).toBe("unexpected frame body");
     expect(decodeAnswer([7, -1, 3, 0], 0)).toContain("index is not an integer");
     expect(decodeAnswer([7, 1, 3, 0.5], 0)).toContain("wall clock is not an integer");
-    expect(decodeAnswer([7, 1, 3, 0, 0], 0)).toBe("5 fields instead of 4");
+    expect(decodeAnswer([7, 1, 3, 0, 1, 0], 0)).toBe("6 fields instead of 5");
     expect(decodeAnswer([7, 1, 3, 0], 9)).toBe("unexpected frame body");
   });
 });

@@ -57,6 +57,7 @@ await record("rounds-17", () => logsOfHistory(roundsHistory));
 await record("time-series-16", logOfSeries);
 await record("sketches-16", () => logsOfHistory(sketchesHistory));
 await record("pipelines-18", () => logsOfHistory(pipelinesHistory));
+await record("idle-pops-19", logOfIdlePops);
 
 /** `logs` gives the entries of one or more shards. */
 async function record(name, logs) {
@@ -110,6 +111,25 @@ function logOfSeries() {
     for (const args of calls.slice(at, at + 8)) client.send(logged(args), () => undefined);
     world.runUntil("all replies", () => client.openCount === 0);
   }
+  return logsOf(world);
+}
+
+/** Pops and seen-times that are logged before a write to their keys. */
+function logOfIdlePops() {
+  const world = new VirtualWorld({ seed: 1, machines: 1 });
+  world.formCluster();
+  const client = new Talk(world, "n1", "XGROUP CREATE s g $ MKSTREAM", "XGROUP CREATECONSUMER s g c");
+  for (const line of [
+    "BLMOVE a b LEFT RIGHT 5",
+    "BLPOP b 0",
+    "XREADGROUP GROUP g c BLOCK 9000 STREAMS s >",
+  ]) {
+    new Talk(world, "n1").send(line);
+    world.run(asideMs);
+  }
+  client.ask("RPUSH a e", "XADD s 1-1 f v");
+  client.ask("XREADGROUP GROUP g c STREAMS s >");
+  client.ask("XACK s g 1-1");
   return logsOf(world);
 }
 

@@ -21,8 +21,7 @@ const everywhere = (): boolean => true;
 /** The folders of `src` that may use promises, the process and Bun. All others, also new ones, must be deterministic. */
 export const foldersWithIo: readonly string[] = [
   ...["archive", "cli", "config", "health", "host", "node", "object-store", "peer", "platform"],
-  ...["calls", "coordination", "process", "state-machine"],
-  ...["server", "setup", "storage", "tls", "web"],
+  ...["process", "server", "setup", "storage", "tls", "web"],
 ];
 const isDeterministic = (path: string): boolean => {
   const folder = /^src\/([^/]+)\//.exec(path)?.[1];
@@ -30,9 +29,7 @@ const isDeterministic = (path: string): boolean => {
 };
 // A page in a browser has no other clock than its own.
 const mayTellTime = (path: string): boolean =>
-  /^src\/(node|server|web\/console\/page)\/|^src\/(main|serve|platform\/system-(clock|random))\.ts$/.test(
-    path,
-  );
+  /^src\/(node|server|web\/console\/page)\/|^src\/(main|platform\/system-(clock|random))\.ts$/.test(path);
 
 export const rules: readonly Rule[] = [
   lineRule(

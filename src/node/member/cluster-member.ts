@@ -2,6 +2,7 @@
 // when role, leader or membership change. It begins with the node's files and ends when the node leaves or stops.
 // part-builders.ts builds the larger parts, and part-table.ts lists those that react to its events.
 
+import type { Clock } from "../../base/clock.ts";
 import { type LevelRules, rulesAt } from "../../base/level-rules.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import { onLinkRulesChanged } from "../../config/link-security.ts";
@@ -183,7 +184,7 @@ export class ClusterMember {
     this.copyWaits = new CopyWaits(this.raft, clock);
     this.checkpoint = new IdleCheckpoint({ ...options, raft: this.raft });
     this.unheard = newUnheardAnswers(this);
-    this.blocked = new BlockedRequests(clock, this.unheard);
+    this.blocked = new BlockedRequests(this.#logClock, this.unheard);
     const linkOptions = transportOptionsOf(config, formatAddress(identity.address));
     this.relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });
     this.reachability = new Reachability({ ...options, member: this });
@@ -227,6 +228,12 @@ export class ClusterMember {
     this.#parts = this.#newParts();
     followOptions(config, this.raft, linkOptions);
     onLinkRulesChanged(config, (problemOf) => this.#closeLinks(problemOf));
+  }
+
+  /** The timeouts of blocked commands are in the log's time, which may be ahead of the wall clock. */
+  get #logClock(): Pick<Clock, "monotonicMs" | "wallMs"> {
+    const { clock } = this.#options;
+    return { monotonicMs: () => clock.monotonicMs(), wallMs: () => this.replica.time.nowMs() };
   }
 
   #newParts(): Parts {
@@ -474,7 +481,8 @@ export class ClusterMember {
     // A node that exits could not requeue an element that the command gets after all.
     if (this.#options.config.get("standalone") && this.raft.leaderId === noNode && !this.isClosing) {
       const waiterId = (isForwarded ? proxyOrigin : blocked).waiterIdOf(requester);
-      if (blocked.unblockWithoutLog(waiterId, how)) return done(true);
+      if (blocked.unblockWithoutLog(waiterId, how) || this.replica.pops.uncommitted.unblock(requester, how))
+        return done(true);
     }
     (isForwarded ? proxyOrigin : this.replica).unblock(requester, how, done);
   }

@@ -28,6 +28,8 @@ import { DeferredPop, PopIndex } from "../requests/pop-index.ts";
 import type { Fullness } from "./fullness.ts";
 import type { LogTime } from "./log-time.ts";
 import type { Reads } from "./reads.ts";
+import type { ProposalQueue } from "../requests/proposal-queue.ts";
+import { UncommittedPops } from "./uncommitted-pops.ts";
 import { SeenTimeWriter } from "./seen-time-writer.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 
@@ -37,6 +39,7 @@ export interface DeferredPopsOptions {
   readonly commands: CommandTable;
   readonly fullness: Pick<Fullness, "refusesWrites">;
   readonly intake: Intake;
+  readonly proposals: ProposalQueue;
   readonly raft: Pick<Raft, "lastIndex">;
   readonly reads: Reads;
   readonly stateMachine: StateMachine;
@@ -61,6 +64,7 @@ const noOperation: readonly string[] = [unblockCommand.name, "0", "drop"];
 
 /** One for each replica. A write costs O(its keys) while a pop or a seen-time is deferred, and otherwise nothing. */
 export class DeferredPops {
+  readonly uncommitted: UncommittedPops;
   readonly #options: DeferredPopsOptions;
   readonly #pops = new PopIndex();
   /** Those that have not run yet, and the forwarded ones with long timeouts; each in the order of arrival. */
@@ -78,6 +82,7 @@ export class DeferredPops {
 
   constructor(options: DeferredPopsOptions) {
     this.#options = options;
+    this.uncommitted = new UncommittedPops(options);
     this.#seenTimes = new SeenTimeWriter(options);
     options.blocked.readEnded = (requester) => this.#remove(this.#pops.of(requester));
   }
@@ -263,6 +268,7 @@ export class DeferredPops {
       this.#remove(pop);
       if (waiter !== undefined) {
         request.args = argsForTheRest(waiter.wait, time.nowMs());
+        this.uncommitted.add(request, waiter.wait.deadlineMs - time.nowMs());
         waiters.remove(waiter);
         blocked.release(waiterId);
         this.#blockedEarly.add(request.requester);

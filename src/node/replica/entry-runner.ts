@@ -2,6 +2,8 @@
 // the commands of many clients, and a few scripts in it would keep everything else waiting for seconds, heartbeats
 // included. What is read meanwhile is the state after some command of the log, as it is between two entries.
 
+import type { Call } from "../../engine/call.ts";
+import type { GivenUp } from "./proposer.ts";
 import type { Clock } from "../../base/clock.ts";
 import { returnedId } from "../../engine/call.ts";
 import { lookAheadMax } from "../../keyspace/table/key-table.ts";
@@ -36,7 +38,7 @@ export class EntryRunner {
   #at = 0;
   #index: LogIndex = 0;
   #untilMs = 0;
-  #isGivenUp = false;
+  #givenUp: GivenUp | null = null;
 
   constructor(options: EntryRunnerOptions) {
     this.#options = options;
@@ -51,9 +53,9 @@ export class EntryRunner {
     return this.goOn(untilMs);
   }
 
-  /** As `runRequests`, for the entry at `index`, whose commands nobody here waits for. `isGivenUp`: nor does anybody elsewhere. */
-  runBody(index: LogIndex, untilMs: number, isGivenUp: boolean): boolean {
-    this.#isGivenUp = isGivenUp;
+  /** As `runRequests`, for the entry at `index`, whose commands nobody here waits for. `givenUp` is as in `Proposer`. */
+  runBody(index: LogIndex, untilMs: number, givenUp: GivenUp | null): boolean {
+    this.#givenUp = givenUp;
     this.#index = index;
     this.#at = bodyStartOf(this.#options.log.body(index));
     return this.goOn(untilMs);
@@ -84,11 +86,17 @@ export class EntryRunner {
     const { log, stateMachine } = this.#options;
     if (stateMachine.isResetting) return stateMachine.continueReset(this.#isLate);
     const body = log.body(this.#index);
-    this.#at = stateMachine.runBody(body, this.#at, this.#isLate, this.#isGivenUp ? this.#disown : null);
+    this.#at = stateMachine.runBody(
+      body,
+      this.#at,
+      this.#isLate,
+      this.#givenUp === null ? null : this.#disown,
+    );
     return this.#at === body.length;
   }
 
-  readonly #disown = (waiterId: number, { command, dbIndex }: Pick<Request, "command" | "dbIndex">): void => {
+  readonly #disown = (waiterId: number, { command, dbIndex, origin }: Call): void => {
+    if (origin != null && this.#givenUp === "own clients") return;
     const { blocked, stateMachine } = this.#options;
     blocked.disown(waiterId, { command, dbIndex, args: stateMachine.argsOfWaiter(waiterId) });
   };

@@ -8,7 +8,7 @@ import type { LogIndex, Term } from "../../raft/types.ts";
 import { allowanceBytes } from "../../state-machine/allowance-codec.ts";
 import type { GroupCommit } from "../requests/group-commit.ts";
 import type { Batch, Intake } from "../requests/intake.ts";
-import { Proposal, ProposalQueue } from "../requests/proposal-queue.ts";
+import { Proposal, type ProposalQueue } from "../requests/proposal-queue.ts";
 import { answerUnknown, answerWithError, takeBackWrites } from "../requests/refusals.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import type { Fullness } from "./fullness.ts";
@@ -23,6 +23,7 @@ export interface ProposerOptions {
   readonly raft: Raft;
   readonly stateMachine: StateMachine;
   readonly intake: Intake;
+  readonly proposals: ProposalQueue;
   readonly groupCommit: GroupCommit;
   readonly fullness: Fullness;
   readonly reads: Reads;
@@ -43,11 +44,14 @@ export interface ProposerOptions {
 /** To write and send a batch of such a size keeps a leader busy for a good part of an election timeout. */
 const largeBatchBytes = 16 * 1024 * 1024;
 
+/** Who waits no more for an entry's commands. After a leader is deposed, other nodes look for the outcomes of theirs in the log. */
+export type GivenUp = "all clients" | "own clients";
+
 export class Proposer {
   readonly #options: ProposerOptions;
-  readonly #proposals = new ProposalQueue();
-  /** By index: the terms of the entries whose requesters were told, while this node led, that the outcome is unknown. */
-  readonly #givenUp = new Map<LogIndex, Term>();
+  readonly #proposals: ProposalQueue;
+  /** By index: the entries whose requesters were told that the outcome is unknown. */
+  readonly #givenUp = new Map<LogIndex, { readonly term: Term; readonly by: GivenUp }>();
   /** Since when the proposals cannot commit, because this node was deposed or logs are full, and the commit index at that time. */
   #stalledSinceMs = 0;
   #stalledAtIndex: LogIndex = 0;
@@ -56,6 +60,7 @@ export class Proposer {
 
   constructor(options: ProposerOptions) {
     this.#options = options;
+    this.#proposals = options.proposals;
   }
 
   /** Entries proposed here that have not been applied, with clients that wait for them. */
@@ -125,11 +130,11 @@ export class Proposer {
     return this.#proposals.takeApplied(index, term)?.requests ?? null;
   }
 
-  /** Whether `giveUpStalled` has answered the requests of the entry that is about to be applied. True only once. */
-  takeGivenUp(index: LogIndex, term: Term): boolean {
-    const isGivenUp = this.#givenUp.get(index) === term;
+  /** Null unless `giveUpStalled` has answered the requests of the entry that is about to be applied. Says so only once. */
+  takeGivenUp(index: LogIndex, term: Term): GivenUp | null {
+    const givenUp = this.#givenUp.get(index);
     this.#givenUp.delete(index);
-    return isGivenUp;
+    return givenUp?.term === term ? givenUp.by : null;
   }
 
   /** What `takeRequestsOf` will return. */
@@ -167,8 +172,9 @@ export class Proposer {
     if (this.#proposals.isEmpty || stateMachine.isWithinEntry) return;
     if (nowMs - this.#stalledSinceMs < config.get("leader-wait-timeout")) return;
     for (const proposal of this.#proposals.takeAll()) {
-      // A new term ends all waiters, but in this one the entry may still commit.
-      if (isLeading && proposal.term !== 0) this.#givenUp.set(proposal.index, proposal.term);
+      // The entry may still commit, and a later write of its term may serve a pop in it.
+      const { index, term } = proposal;
+      if (term !== 0) this.#givenUp.set(index, { term, by: isLeading ? "all clients" : "own clients" });
       answerUnknown(proposal);
     }
     reads.giveUpBeyond(commitIndex);

@@ -15,7 +15,7 @@ import type { Config } from "../../config/config.ts";
 import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { AppendEntries, InstallSnapshot } from "../../raft/types.ts";
-import { levelOf, type Message, noNode, type Ready, type Term } from "../../raft/types.ts";
+import { levelOf, type Message, type Ready, type Term } from "../../raft/types.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { HardStateFile } from "../../storage/notes/hard-state.ts";
@@ -34,6 +34,7 @@ import { LeaderRoutine } from "./leader-routine.ts";
 import type { LogRoom } from "./log-room.ts";
 import { LogSync } from "./log-sync.ts";
 import { LogTime } from "./log-time.ts";
+import { ProposalQueue } from "../requests/proposal-queue.ts";
 import { Proposer } from "./proposer.ts";
 import { Reads } from "./reads.ts";
 import type { ReplicaOptions, ReceivedSnapshot, ReplicaEvents } from "./replica-options.ts";
@@ -44,6 +45,7 @@ import type { LoadedState } from "../../state-machine/state-loader.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 import type { SyncStatistics } from "./sync-statistics.ts";
 import { DeferredPops } from "./deferred-pops.ts";
+import { endLeaderlessWaits } from "./leaderless-waits.ts";
 import { isClockDue } from "./due-clock.ts";
 
 /** Longest stretch of applying before other work gets its turn, but for one long command; the second while a leader waits for a sync. */
@@ -135,7 +137,8 @@ export class Replica {
     };
     const { roundWatch, time } = this;
     this.reads = new Reads({ ...options, intake: this.#intake, roundWatch, time, wake, fetched });
-    const parts = { intake: this.#intake, fullness: this.#fullness, reads: this.reads, time, wake };
+    const queues = { intake: this.#intake, proposals: new ProposalQueue(), reads: this.reads };
+    const parts = { ...queues, fullness: this.#fullness, time, wake };
     this.pops = new DeferredPops({ ...options, ...parts });
     this.#proposer = new Proposer({
       ...options,
@@ -380,10 +383,7 @@ export class Replica {
     this.guard.rest();
     this.#expireDueKeys();
     this.#proposer.giveUpStalled(nowMs, this.#ledTerm !== 0);
-    const hasLeader = this.raft.leaderId !== noNode;
-    if (!this.#config.get("standalone"))
-      this.#blocked.tick(nowMs, hasLeader, this.#config.get("leader-wait-timeout"));
-    else if (!hasLeader) this.#blocked.timeOut(nowMs);
+    endLeaderlessWaits(this, this.#blocked, this.#config, nowMs);
     this.#schedule();
   }
 

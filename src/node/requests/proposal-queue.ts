@@ -10,7 +10,7 @@ export class Proposal {
   readonly index: LogIndex;
   /** 0 for requests that were refused. */
   readonly term: Term;
-  readonly requests: readonly Request[];
+  requests: readonly Request[];
   /** What to answer requests that were not proposed after all, once those before them are answered; null for others. */
   readonly refusal: string | null;
 
@@ -22,7 +22,7 @@ export class Proposal {
   }
 }
 
-/** Oldest first; all operations O(1) amortised but `takeAll`. */
+/** Oldest first; all operations O(1) amortised unless they visit all. */
 export class ProposalQueue {
   readonly #proposals: Proposal[] = [];
   #head = 0;
@@ -75,6 +75,18 @@ export class ProposalQueue {
     if (proposal.index > index && proposal.term >= term && proposal.term !== lostTerm) return null;
     this.#advance();
     return proposal;
+  }
+
+  /** Puts another request in the place of each one for which `otherOf` has one. Returns those that were replaced. */
+  replaceRequests(otherOf: (request: Request) => Request | null): readonly Request[] {
+    const replaced: Request[] = [];
+    for (const proposal of this.#proposals.slice(this.#head))
+      proposal.requests = proposal.requests.map((request) => {
+        const other = otherOf(request);
+        if (other !== null) replaced.push(request);
+        return other ?? request;
+      });
+    return replaced;
   }
 
   /** Takes out everything. */

@@ -41,10 +41,11 @@ long(scenario)("a gateway with a token from another cluster-token tells its clie
   expect(await client.ask("GET", "a")).toContain("gateway-token is not from the nodes' cluster-token");
 });
 
+/** As a Redis, it does not answer a handshake. */
+const data = (socket, bytes) =>
+  void (String(bytes).startsWith("RAFT") && socket.write("-ERR unknown command 'RAFT.PEER'\r\n"));
+
 long(scenario)("a Redis at a node's address is named", async (place) => {
-  // As a Redis, it does not answer a handshake.
-  const data = (socket, bytes) =>
-    void (String(bytes).startsWith("RAFT") && socket.write("-ERR unknown command 'RAFT.PEER'\r\n"));
   const redis = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data } });
   place.atEnd(() => redis.stop(true));
   const { output } = await runVlot(place, ["status", `127.0.0.1:${redis.port}`], {

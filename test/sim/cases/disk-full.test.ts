@@ -172,6 +172,8 @@ test("a follower that is full hears its leader, is not flooded, and makes a majo
   world
     .connect(leader.name)
     .send(["BLPOP", "jobs", "0"], (reply) => (popped = reply === null ? "lost" : textOf(reply)));
+  // This write makes the leader log the pop.
+  world.connect(leader.name).send(["DEL", "jobs"], () => undefined);
   world.run(500);
   // What the same client sends after it waits for its turn, and nobody else waits for that.
   for (const args of [

@@ -325,9 +325,31 @@ describe("when the leader", () => {
   });
 });
 
+const idleIn = (reply) => Number(/idle[,:] (\d+)/.exec(reply)[1]);
+
+test.each(["leader", "follower", "gateway"])(
+  "a pop through the %s that is logged without a majority ends at its timeout, and keeps no element",
+  (way) => {
+    const { world, leader, ways } = cluster();
+    const [worker, writer] = [world.talk(ways[way]), world.talk(leader)];
+    worker.send("BRPOP l 3");
+    world.whole.run(100);
+    const others = world.shards[0].machines.filter((machine) => machine !== leader);
+    const heals = others.map(({ name }) => world.whole.network.cut(leader.name, name));
+    writer.send("LPUSH l job");
+    // The followers elect no leader either.
+    heals.push(world.whole.network.cut(others[0].name, others[1].name));
+    world.whole.run(4500);
+    expect(worker.takeReplies()).toEqual(["(nil)"]);
+    for (const heal of heals) heal();
+    expect(writer.ask()).toEqual(["1"]);
+    world.whole.run(2000);
+    expect(worker.ask("LRANGE l 0 -1")).toEqual(["[job]"]);
+  },
+);
+
 describe("an empty XREADGROUP", () => {
   const read = "XREADGROUP GROUP g c STREAMS x >";
-  const idleIn = (reply) => Number(/idle[,:] (\d+)/.exec(reply)[1]);
   const script = `"return redis.call('XINFO', 'CONSUMERS', 'x', 'g')" 0`;
 
   function withConsumer() {

@@ -35,9 +35,11 @@ const together = (talk, lines) =>
     .slice(1);
 
 /** Each step of a transaction takes 60 ms from now on. */
-function slowDown({ whole }) {
-  for (const machine of whole.machines)
+function slowDown(world) {
+  for (const machine of world.whole.machines)
     machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 60, backgroundMsMax: 61, loopMsMax: 61 };
+  // The first slow sync blocks its node.
+  world.connect("an1", "DEL {a}nothing");
 }
 
 /** What `work` returns, and how many entries it adds to the logs of all shards. */
@@ -216,11 +218,11 @@ test.each(["EVAL", "EVAL_RO"])("the time of %s does not go back from shard to sh
 
 test("a key that expires between the trial and the commit exists for the whole transaction", () => {
   const world = new StandaloneWorld([1, 1, 1]);
-  const talk = world.connect("an1", "SET {b}lease 1 PX 150");
+  slowDown(world);
+  const talk = world.connect("an1", "SET {b}lease 1 PX 200");
   const { revision } = world.keyspaceOf("bn1");
   const check = "return redis.call('GET', KEYS[1]) or redis.call('GET', '{c}n')";
   held(talk).send(...around(`EVAL "${check}" 1 {b}lease`));
-  slowDown(world);
   world.whole.runUntil("the trial", () => world.keyspaceOf("bn1").revision > revision);
   expect([talk.ask()[21], world.commitsOf("an1"), talk.ask("GET {b}lease")]).toEqual(["1", 1, ["(nil)"]]);
 });

@@ -62,7 +62,8 @@ function behindChange(world, talk, change, line) {
 test("a command that is logged behind the change of its user is refused by all replicas", () => {
   const world = new VirtualWorld({ seed: 1, machines: 3, settings: { "cluster-password": "c" } });
   world.formCluster();
-  const admin = new Talk(world, "n1", `ACL SETUSER u ${allowed}`);
+  // A pop of an empty list would not be logged.
+  const admin = new Talk(world, "n1", `ACL SETUSER u ${allowed}`, "RPUSH l e");
   for (const [user, talk] of [
     ["u", new Talk(world, "n1", "AUTH u p")],
     ["default", new Talk(world, "n1")],
@@ -76,6 +77,6 @@ test("a command that is logged behind the change of its user is refused by all r
       expect(reply).toBe(`-${errorFor.noPermissionForCommand(user, name)}`);
       expect(admin.ask("ACL LOG 1").join()).toContain(`object, ${name}, username, ${user}`);
     }
-  expect(admin.ask("EXISTS k")).toEqual(["0"]);
+  expect(admin.ask("EXISTS k", "LLEN l")).toEqual(["0", "1"]);
   world.settle();
 });

@@ -183,6 +183,24 @@ for (const [settings, reply] of [
     expect(worker.ask("LRANGE queue 0 -1")).toEqual(["[job]"]);
   });
 
+test("CLIENT UNBLOCK ends a pop that was logged without a majority, and it keeps no element", () => {
+  const { world, leader, followers } = threeNodes();
+  const worker = new Talk(world, leader.name);
+  const [id] = worker.ask("CLIENT ID");
+  worker.send("BRPOP queue 0");
+  world.run(30);
+  for (const machine of followers) machine.kill();
+  sent(world, leader, "LPUSH queue job");
+  world.run(2000);
+  expect([new Talk(world, leader.name).ask(`CLIENT UNBLOCK ${id}`), worker.ask()]).toEqual([
+    ["1"],
+    ["(nil)"],
+  ]);
+  followers[0].start();
+  world.run(2000);
+  expect(worker.ask("LRANGE queue 0 -1")).toEqual(["[job]"]);
+});
+
 test("a write whose outcome no log shows closes its connection, and gets no error", () => {
   const { world, leader } = threeNodes({
     standalone: "yes",

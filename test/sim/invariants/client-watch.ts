@@ -234,7 +234,8 @@ export class ClientWatch implements ClientTap {
       this.writes++;
       const { reference } = node.cluster;
       reference.claim(
-        node.shortensTimeouts ? reference.withoutTimeout(args) : args,
+        // A blocking command that was held or deferred is logged with the rest of its timeout.
+        reference.withoutTimeout(args),
         host,
         this.#options.referencesBeside(node),
       );

@@ -181,7 +181,7 @@ export class ReferenceState {
 
   #count(body: Uint8Array): void {
     forEachCommand(body, (_dbIndex, args) => {
-      for (const each of new Set([args, this.withoutTimeout(args), ...this.#pipelinedCallsIn(args)])) {
+      for (const each of new Set([this.withoutTimeout(args), ...this.#pipelinedCallsIn(args)])) {
         const text = textOf(each);
         this.#committed.set(text, (this.#committed.get(text) ?? 0) + 1);
       }

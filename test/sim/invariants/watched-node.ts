@@ -109,11 +109,6 @@ export class WatchedNode {
     return this.member.raft.leaseEndMs > Math.max(clockMs, 0);
   }
 
-  /** It logs a blocking command that it has held with the rest of its timeout. */
-  get shortensTimeouts(): boolean {
-    return this.#process.config.get("standalone");
-  }
-
   /** Whether another node may have answered what came to this one. */
   get isProxying(): boolean {
     return this.#process.config.get("follower-mode") !== "redirect";

@@ -9,7 +9,7 @@ import { membersIn, type NamedMember } from "../health/member-roles.ts";
 import { optionsIn } from "../health/reply-values.ts";
 import type { ShardPlace } from "../health/shard-places.ts";
 import type { Credentials } from "../peer/hello.ts";
-import { redirectionOf } from "../node/membership/join.ts";
+import { redirectionOf } from "../calls/refusals.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import { formatSlots, countOfSlots, slotCount } from "../shard-state/slots.ts";
 import { askNode, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
@@ -73,7 +73,7 @@ async function problemOf(report: NodeReport, login: Credentials | null): Promise
   const unreached = await addressProblemOf(report, (member) => reportOf(member, login));
   if (unreached !== null) return `${unreached}: see vlot doctor`;
   const answer = await askNode(address, login, question);
-  const leader = answer.kind === "error" ? redirectionOf(answer.text) : null;
+  const leader = answer.kind === "error" ? redirectionOf(answer.text, address) : null;
   if (leader === null) return problemIn(answer);
   const atLeader = await askNode(leader, login, question);
   // Behind a tunnel the nodes may reach each other where nobody else does.

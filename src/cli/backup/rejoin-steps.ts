@@ -45,8 +45,8 @@ export interface Takeover extends TakeoverFacts {
   readonly fates: readonly SlotFate[];
 }
 
-/** Errors by which a node says that its shard has no leader, or that it is none of that shard's. */
-const absencePattern = /^(?:CLUSTERDOWN|NOLEADER|NOCLUSTER|TIMEOUT|TRYAGAIN|LOADING|MOVED)\b/;
+/** Errors by which a node says that its shard has no leader, or that it is none of that shard's. An overloaded leader is present. */
+const absencePattern = /^(?:CLUSTERDOWN|NOCLUSTER|TIMEOUT|TRYAGAIN|LOADING|MOVED)\b/;
 const rerun = "Run the same command again: it continues safely.";
 
 /** Finds out what a takeover would do, and changes nothing. Throws RejoinError. */

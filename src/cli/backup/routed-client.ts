@@ -3,17 +3,17 @@
 // through elections, restarts and slot migrations.
 
 import { keySlot } from "../../base/key-slot.ts";
+import { isOutcomeUnknown } from "../../calls/refusals.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, isSameAddress } from "../../config/parse-value.ts";
 import { tlsAdvice } from "../../health/findings.ts";
 import { optionsIn } from "../../health/reply-values.ts";
-import { redirectionOf } from "../../node/membership/join.ts";
-import type { Credentials } from "../../peer/hello.ts";
 import { shownKey } from "../../values/rdb/rdb-error.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { askNode, otherAddresses, reportOf } from "../ask-node.ts";
+import { askNode } from "../ask-node.ts";
+import { ClusterClient } from "../cluster-client.ts";
 import type { NodeTarget } from "../connection-flags.ts";
-import { NodeConnection, problemIn } from "../node-connection.ts";
+import { type NodeConnection, problemIn } from "../node-connection.ts";
 import { Retries } from "../retries.ts";
 
 /** The cluster cannot be reached, or has refused a command. */
@@ -41,42 +41,32 @@ interface Pending extends KeyCommand {
   isRepeated: boolean;
 }
 
-interface Link {
-  readonly address: Address;
-  readonly connection: NodeConnection;
-  dbIndex: number;
-}
-
 const answerMsMax = 15_000;
 /** The wait for replies is extended by the time that the commands take at 1 MB/s. */
 const bytesPerMsMin = 1000;
 const pauseMs = 100;
 const outageMsMax = 60_000;
-const temporaryErrors =
-  /^(MOVED|CLUSTERDOWN|LOADING|THROTTLED|TIMEOUT|TRYAGAIN|MISCONF|BUSY|NOCLUSTER|READONLY This replica)\b/;
 
 /** Has one connection per node in use, until `close`. */
 export class RoutedClient {
-  readonly #login: Credentials | null;
-  /** All known nodes. The first gets the commands for slots without a known owner. */
-  readonly #nodes: Address[];
+  /** Its node gets the commands for slots without a known owner. */
+  readonly #client: ClusterClient;
   readonly #owners = new Map<number, Address>();
-  readonly #links = new Map<string, Link>();
+  readonly #dbIndexes = new WeakMap<NodeConnection, number>();
   /** The latest temporary failure, for the message when the outage lasts. */
   #problem = "";
 
-  private constructor(nodes: Address[], login: Credentials | null) {
-    this.#nodes = nodes;
-    this.#login = login;
+  private constructor(client: ClusterClient) {
+    this.#client = client;
   }
 
   /** Checks the login, and learns the node's peers if the user may run INFO. Throws ClusterError. */
   static async connect({ address, login }: NodeTarget): Promise<RoutedClient> {
-    const report = await reportOf(address, login);
+    const client = new ClusterClient(address, login);
+    const report = await client.meet();
     const problem =
       report.fields.get("raft_state") === "uninitialized" ? "the node belongs to no cluster" : report.problem;
-    if (problem === null || problem.startsWith("NOPERM"))
-      return new RoutedClient([address, ...otherAddresses(report)], login);
+    if (problem === null || problem.startsWith("NOPERM")) return new RoutedClient(client);
     const advice = /^(NOAUTH|WRONGPASS)/.test(problem)
       ? "Give --password (or VLOT_REQUIREPASS), and --user for a user other than default."
       : tlsAdvice(problem);
@@ -86,7 +76,8 @@ export class RoutedClient {
 
   /** The value of a numeric option of the first node; null if the user may not read it. */
   async option(name: string): Promise<number | null> {
-    const [value] = optionsIn(await askNode(this.#nodes[0]!, this.#login, ["CONFIG", "GET", name])).values();
+    const { address, login } = this.#client;
+    const [value] = optionsIn(await askNode(address, login, ["CONFIG", "GET", name])).values();
     return value === undefined ? null : Number(value);
   }
 
@@ -99,11 +90,10 @@ export class RoutedClient {
     }));
     let stall: Retries | null = null;
     while (pending.length > 0) {
-      const groups = Map.groupBy(pending, ({ slot }) =>
-        this.#linkTo(this.#owners.get(slot) ?? this.#nodes[0]!),
-      );
+      const addressOf = ({ slot }: Pending): Address => this.#owners.get(slot) ?? this.#client.address;
+      const groups = Map.groupBy(pending, (command) => formatAddress(addressOf(command)));
       const outcomes = await Promise.allSettled(
-        [...groups].map(([link, group]) => this.#send(link, dbIndex, group)),
+        [...groups.values()].map((group) => this.#send(addressOf(group[0]!), dbIndex, group)),
       );
       const left = outcomes.flatMap((outcome) => {
         if (outcome.status === "rejected") throw outcome.reason;
@@ -133,70 +123,56 @@ export class RoutedClient {
   }
 
   close(): void {
-    for (const { connection } of this.#links.values()) connection.close();
-    this.#links.clear();
-  }
-
-  #linkTo(address: Address): Link {
-    const name = formatAddress(address);
-    const link = this.#links.get(name) ?? {
-      address,
-      connection: new NodeConnection(address, this.#login),
-      dbIndex: 0,
-    };
-    this.#links.set(name, link);
-    return link;
+    this.#client.close();
   }
 
   /** Returns the commands that have to be sent again. */
-  async #send(link: Link, dbIndex: number, group: readonly Pending[]): Promise<readonly Pending[]> {
+  async #send(address: Address, dbIndex: number, group: readonly Pending[]): Promise<readonly Pending[]> {
+    const client = this.#client;
+    const connection = client.connectionTo(address);
     // SELECT is not pipelined: if it failed, the commands behind it would run in the wrong database.
-    if (link.dbIndex !== dbIndex) {
-      const reply = await link.connection.ask(["SELECT", String(dbIndex)], answerMsMax);
-      if (reply.kind === "error" && !temporaryErrors.test(reply.text))
-        throw new ClusterError(`${formatAddress(link.address)} refused SELECT ${dbIndex}: ${reply.text}`);
+    if ((this.#dbIndexes.get(connection) ?? 0) !== dbIndex) {
+      const reply = await connection.ask(["SELECT", String(dbIndex)], answerMsMax);
+      if (reply.kind === "error" && !client.mayRetry(reply))
+        throw new ClusterError(`${formatAddress(address)} refused SELECT ${dbIndex}: ${reply.text}`);
       const problem = problemIn(reply);
       if (problem !== null) {
-        this.#avoid(link, problem);
+        this.#avoid(address, problem);
         return group;
       }
-      link.dbIndex = dbIndex;
+      this.#dbIndexes.set(connection, dbIndex);
     }
     const sizeBytes = group.flatMap(({ args }) => args).reduce((sum, arg) => sum + arg.length, 0);
     const timeoutMs = answerMsMax + sizeBytes / bytesPerMsMin;
-    const replies = await Promise.all(group.map(({ args }) => link.connection.ask(args, timeoutMs)));
+    const replies = await Promise.all(group.map(({ args }) => connection.ask(args, timeoutMs)));
     const left: Pending[] = [];
     let failure: string | null = null;
     for (const [at, reply] of replies.entries()) {
       const command = group[at]!;
       const problem = problemIn(reply) ?? "";
-      if (reply.kind !== "lost" && !temporaryErrors.test(problem)) {
+      if (reply.kind !== "lost" && !client.mayRetry(reply)) {
         command.answered(reply, command.isRepeated);
         continue;
       }
       left.push(command);
-      command.isRepeated ||= reply.kind === "lost" || problem.startsWith("TIMEOUT");
-      const owner = redirectionOf(problem);
+      command.isRepeated ||= reply.kind === "lost" || isOutcomeUnknown(problem);
+      const owner = client.redirectionOf(problem, address);
       if (owner === null) failure = problem;
       else this.#learn(command.slot, owner, problem);
     }
-    if (failure !== null) this.#avoid(link, failure);
+    if (failure !== null) this.#avoid(address, failure);
     return left;
   }
 
   #learn(slot: number, owner: Address, redirection: string): void {
     this.#owners.set(slot, owner);
     if (this.#problem === "") this.#problem = redirection;
-    if (!this.#nodes.some((node) => isSameAddress(node, owner))) this.#nodes.push(owner);
   }
 
   /** Sends the next commands for this node's slots to another node, which will redirect or forward them. */
-  #avoid({ address, connection }: Link, problem: string): void {
+  #avoid(address: Address, problem: string): void {
     this.#problem = `${formatAddress(address)}: ${problem}`;
-    connection.close();
-    this.#links.delete(formatAddress(address));
+    this.#client.avoid(address);
     for (const [slot, owner] of this.#owners) if (isSameAddress(owner, address)) this.#owners.delete(slot);
-    const at = this.#nodes.findIndex((node) => isSameAddress(node, address));
-    this.#nodes.push(...this.#nodes.splice(at, 1));
   }
 }

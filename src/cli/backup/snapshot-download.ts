@@ -10,13 +10,12 @@
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { ExportedSnapshot } from "../../engine/ports/snapshots-port.ts";
-import { redirectionOf } from "../../node/membership/join.ts";
 import { FlowWindow } from "../../peer/flow/flow-window.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { otherAddresses, reportOf } from "../ask-node.ts";
-import { NodeConnection } from "../node-connection.ts";
+import { ClusterClient } from "../cluster-client.ts";
+import type { NodeConnection } from "../node-connection.ts";
 import { Retries } from "../retries.ts";
 
 export interface SnapshotDownload {
@@ -60,9 +59,7 @@ export function downloadSnapshot(download: SnapshotDownload): Promise<LentSnapsh
 
 class RunningDownload {
   readonly #download: SnapshotDownload;
-  /** Where to ask next, and who else could be asked. */
-  #address: Address;
-  #others: Address[] = [];
+  readonly #client: ClusterClient;
   #snapshot: LentSnapshot | null = null;
   #receivedBytes = 0;
   #attempts = 0;
@@ -73,18 +70,17 @@ class RunningDownload {
 
   constructor(download: SnapshotDownload) {
     this.#download = download;
-    this.#address = download.address;
+    this.#client = new ClusterClient(download.address, download.login);
   }
 
   async run(): Promise<LentSnapshot> {
-    const { login } = this.#download;
-    this.#others = otherAddresses(await reportOf(this.#address, login));
+    await this.#client.meet();
     for (;;) {
-      const address = this.#snapshot?.address ?? this.#address;
-      const connection = new NodeConnection(address, login);
+      const address = this.#snapshot?.address ?? this.#client.address;
+      const connection = this.#client.connectionTo(address);
       const attempt = async (): Promise<string | null> =>
         (await this.#create(connection)) ?? this.#read(connection);
-      const problem = await attempt().finally(() => connection.close());
+      const problem = await attempt().finally(() => this.#client.close());
       if (problem === null && this.#snapshot !== null) return this.#snapshot;
       if (!(await this.#retries.next())) throw new DownloadError(`${formatAddress(address)}: ${problem}`);
     }
@@ -96,10 +92,10 @@ class RunningDownload {
     const format = this.#download.format === "rdb" ? ["RDB"] : [];
     const reply = await connection.ask(["RAFT.SNAPSHOT", "CREATE", ...format], createMsMax);
     if (reply.kind === "lost") return this.#askAnother(reply.reason);
-    if (reply.kind === "error") return this.#refused(reply.text);
-    this.#snapshot = lentSnapshot(this.#address, reply);
+    if (reply.kind === "error") return this.#refused(reply);
+    this.#snapshot = lentSnapshot(this.#client.address, reply);
     if (this.#snapshot === null)
-      throw new DownloadError(`${formatAddress(this.#address)} is not a vlot node`);
+      throw new DownloadError(`${formatAddress(this.#client.address)} is not a vlot node`);
     this.#download.begin();
     this.#receivedBytes = 0;
     this.#cameForward();
@@ -146,22 +142,21 @@ class RunningDownload {
   }
 
   #askAnother(reason: string): string {
-    const next = this.#others.shift();
-    if (next === undefined) return reason;
-    this.#others.push(this.#address);
-    this.#address = next;
+    this.#client.avoid();
     return reason;
   }
 
-  /** Goes where the leader is, or waits for one; throws for what time does not mend. */
-  #refused(text: string): string {
-    const leader = redirectionOf(text);
-    if (leader !== null) this.#address = leader;
-    if (leader !== null || text.startsWith("LOADING ")) return text;
-    const areAllHalted = text.includes("has halted") && ++this.#haltedCount > this.#others.length;
-    if (/^(CLUSTERDOWN|TIMEOUT|THROTTLED|MISCONF) /.test(text) && !areAllHalted)
-      return this.#askAnother(text);
-    throw new DownloadError(`${formatAddress(this.#address)} ${reasonOf(text)}`);
+  /** Goes where the leader is, or waits for one; throws for an error that will not pass. */
+  #refused(reply: Extract<ReplyValue, { kind: "error" }>): string {
+    const client = this.#client;
+    const { text } = reply;
+    const areAllHalted = text.includes("has halted") && ++this.#haltedCount >= client.nodeCount;
+    if (areAllHalted || !client.mayRetry(reply))
+      throw new DownloadError(`${formatAddress(client.address)} ${reasonOf(text)}`);
+    const leader = client.redirectionOf(text, client.address);
+    if (leader === null) return this.#askAnother(text);
+    client.prefer(leader);
+    return text;
   }
 }
 

@@ -4,8 +4,9 @@
 // open transaction have only been queued, so they are queued again at the other node. Watched keys cannot be taken along: while there
 // are any, a redirection is a reply like any other error.
 
+import { redirectionOf } from "../../calls/refusals.ts";
 import type { Address } from "../../config/option.ts";
-import { formatAddress, parseAddress } from "../../config/parse-value.ts";
+import { formatAddress } from "../../config/parse-value.ts";
 import { type RemoteAnswer, RespClient } from "../../calls/resp-client.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import type { ReplyLimits, ReplyValue } from "../../resp/reply-parser.ts";
@@ -23,10 +24,6 @@ export interface SessionEvents {
 const connectTimeoutMs = 5000;
 const redirectionsMax = 16;
 const replyLimits: ReplyLimits = { maxDepth: 1024, maxReplyBytes: 2 ** 31 - 1 };
-
-/** MOVED, and what a follower with `cluster-enabled no` and a witness say in its place. */
-const redirection =
-  /^(?:MOVED \d+|READONLY This replica leaves all commands to its master,|ERR this node is a witness .* such as) \[?([^\s\]]*)\]?:(\d+)(?:;|$)/;
 
 /** Commands whose effect lasts as long as the connection. Of those with the same match, the last one counts. */
 const setupCommand =
@@ -132,13 +129,8 @@ export class Session {
   }
 
   #redirectionIn(answer: RemoteAnswer): Address | null {
-    const match =
-      answer.kind === "reply" && answer.value.kind === "error" && redirection.exec(answer.value.text);
-    if (!match) return null;
-    return parseAddress(
-      formatAddress({ host: match[1] || this.#address.host, port: Number(match[2]) }),
-      null,
-    );
+    const isError = answer.kind === "reply" && answer.value.kind === "error";
+    return isError ? redirectionOf(answer.value.text, this.#address) : null;
   }
 
   #record(args: Args, reply: ReplyValue): void {

@@ -10,8 +10,8 @@ import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { systemRandom } from "../../platform/system-random.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { otherAddresses, reportOf } from "../ask-node.ts";
-import { type Lost, NodeConnection, problemIn } from "../node-connection.ts";
+import { ClusterClient } from "../cluster-client.ts";
+import { type Lost, problemIn } from "../node-connection.ts";
 import { Retries } from "../retries.ts";
 import { toolClientName } from "../../base/tool-client-name.ts";
 import { FollowError, TakenOverError } from "./import-errors.ts";
@@ -23,9 +23,6 @@ const silentOutageMs = 3000;
 /** The limit on writes in flight. The leader batches many into one entry, and the nodes do other work between entries. */
 const underWayMax = 256;
 const underWayBytesMax = 4 * 1024 * 1024;
-
-/** Temporary errors: an election, a node that starts or stops, a lost reply. */
-const passing = /^(CLUSTERDOWN|LOADING|MOVED|NOCLUSTER|READONLY|TIMEOUT|TRYAGAIN)\b/;
 
 interface Run {
   readonly args: readonly string[];
@@ -49,11 +46,8 @@ const endless: OutagePolicy = { outageMsMax: Infinity, say: () => undefined };
 export class FedCluster {
   readonly #policy: OutagePolicy;
   #outage: { readonly retries: Retries; isTold: boolean } | null = null;
-  readonly #login: Credentials | null;
   readonly #importer = randomHex(systemRandom(), 16);
-  /** The members' addresses. The first is the one in use. */
-  #addresses: readonly Address[];
-  #connection: NodeConnection;
+  readonly #client: ClusterClient;
   /** The position after the last write that was queued, whether or not it has completed. */
   #position = "";
   readonly #underWay: Run[] = [];
@@ -63,14 +57,14 @@ export class FedCluster {
 
   constructor(address: Address, login: Credentials | null, policy = endless) {
     this.#policy = policy;
-    this.#login = login;
-    this.#addresses = [address];
-    this.#connection = this.#connect();
+    this.#client = new ClusterClient(address, login, (connection) => {
+      void connection.ask(["HELLO", "2", "SETNAME", toolClientName], answerMsMax);
+    });
   }
 
   /** The address of the member in use, at which another import can reach this shard. */
   get address(): Address {
-    return this.#addresses[0]!;
+    return this.#client.address;
   }
 
   /** Whether all queued writes have completed. */
@@ -106,7 +100,7 @@ export class FedCluster {
     const args = followArgs(this.#importer, { from: this.#position, to: position, calls });
     this.#position = position;
     const sizeBytes = args.reduce((sum, arg) => sum + arg.length, 0);
-    this.#underWay.push({ args, sizeBytes, position, done, answer: this.#connection.ask(args, answerMsMax) });
+    this.#underWay.push({ args, sizeBytes, position, done, answer: this.#send(args) });
     this.#underWayBytes += sizeBytes;
     while (this.#underWay.length > underWayMax || this.#underWayBytes > underWayBytesMax)
       await this.#settleFirst();
@@ -127,32 +121,29 @@ export class FedCluster {
   async read(dbIndex: number, commands: readonly (readonly string[])[]): Promise<readonly ReplyValue[]> {
     for (;;) {
       const all = [["SELECT", String(dbIndex)], ...commands];
-      const answers = await Promise.all(all.map((args) => this.#connection.ask(args, answerMsMax)));
+      const answers = await Promise.all(all.map((args) => this.#send(args)));
       const worst = answers.find((answer) => problemIn(answer) !== null) ?? answers[0]!;
       if (!(await this.#mayAskAgain(worst)))
         return answers.slice(1).filter((answer) => answer.kind !== "lost");
     }
   }
 
-  #connect(): NodeConnection {
-    const connection = new NodeConnection(this.address, this.#login);
-    void connection.ask(["HELLO", "2", "SETNAME", toolClientName], answerMsMax);
-    return connection;
+  #send(args: readonly string[]): Promise<ReplyValue | Lost> {
+    return this.#client.connectionTo().ask(args, answerMsMax);
   }
 
   /** Learns the addresses of the other members. */
   async #meet(): Promise<void> {
     if (this.#hasAnswered) return;
-    const report = await reportOf(this.address, this.#login);
+    const report = await this.#client.meet();
     if (report.problem !== null) throw this.#failure(report.problem);
-    this.#addresses = [this.address, ...otherAddresses(report)];
   }
 
   async #settleFirst(): Promise<void> {
     const first = this.#underWay[0]!;
     const answer = await first.answer;
     if (await this.#mayAskAgain(answer)) {
-      for (const run of this.#underWay) run.answer = this.#connection.ask(run.args, answerMsMax);
+      for (const run of this.#underWay) run.answer = this.#send(run.args);
       return;
     }
     // The reply to a retry may have a later position, if the writes were executed and only their replies were lost.
@@ -166,7 +157,7 @@ export class FedCluster {
 
   async #ask(args: readonly string[]): Promise<ReplyValue> {
     for (;;) {
-      const answer = await this.#connection.ask(args, answerMsMax);
+      const answer = await this.#send(args);
       if (!(await this.#mayAskAgain(answer)) && answer.kind !== "lost") return answer;
     }
   }
@@ -179,8 +170,7 @@ export class FedCluster {
       this.#outage = null;
       return false;
     }
-    if (!this.#hasAnswered || (answer.kind === "error" && !passing.test(answer.text)))
-      throw this.#failure(problem);
+    if (!this.#hasAnswered || !this.#client.mayRetry(answer)) throw this.#failure(problem);
     const outage = (this.#outage ??= {
       retries: new Retries(this.#policy.outageMsMax, pauseMs),
       isTold: false,
@@ -189,10 +179,10 @@ export class FedCluster {
       outage.isTold = true;
       this.#policy.say(`Waiting for the cluster: ${formatAddress(this.address)}: ${problem}`);
     }
-    this.#connection.close();
+    this.#client.close();
     if (!(await outage.retries.next())) throw this.#failure(problem);
-    this.#addresses = [...this.#addresses.slice(1), this.address];
-    this.#connection = this.#connect();
+    // A redirection may name another shard.
+    this.#client.avoid();
     return true;
   }
 

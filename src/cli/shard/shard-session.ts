@@ -1,6 +1,7 @@
 // How `vlot shard` talks to a cluster: single commands, steps that are repeated while the cluster changes leaders, and the shards as their
 // own leaders report them.
 
+import { isTemporary } from "../../calls/refusals.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { InfoSections } from "../../health/info-fields.ts";
@@ -38,7 +39,6 @@ export interface LedShard extends ShardPlace {
 
 const answerMsMax = 15_000;
 const retryMs = 200;
-const transientErrors = /^(TRYAGAIN|CLUSTERDOWN|TIMEOUT|LOADING|MOVED|NOTLEADER|THROTTLED) /;
 
 /** For one run of the subcommand. Each command has a connection of its own. */
 export class ShardSession {
@@ -65,7 +65,7 @@ export class ShardSession {
     const node = formatAddress(address);
     if (reply.kind === "unreachable") throw new ShardError(`${node} does not answer: ${reply.reason}`, true);
     if (reply.kind !== "error") return reply;
-    const isTransient = transientErrors.test(reply.text) || alsoTransient?.test(reply.text) === true;
+    const isTransient = isTemporary(reply.text) || alsoTransient?.test(reply.text) === true;
     throw new ShardError(`${node} refuses ${args.slice(0, 2).join(" ")}: ${reply.text}`, isTransient);
   }
 

@@ -2,6 +2,7 @@
 // following redirections to the leader. Asking again with the same id is harmless, so a lost answer is asked for again.
 // Whether it asks for a new place or for that of a damaged node (replacement.ts) is said by the command that it sends.
 
+import { redirectionOf } from "../../calls/refusals.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ruleLevels } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -166,7 +167,7 @@ export class Joiner {
     const clusterId = clusterIdOf(value, this.#options.nodeId);
     if (clusterId !== null) return this.#done({ kind: "added", clusterId });
     const text = value.kind === "error" ? value.text : "an unexpected reply";
-    const leader = redirectionOf(text);
+    const leader = text.startsWith("MOVED ") ? redirectionOf(text, address) : null;
     if (leader !== null && this.#redirects < redirectsMax && !this.#isFormer(leader)) {
       this.#redirects++;
       this.#options.redirected?.(leader);
@@ -237,14 +238,6 @@ function clusterIdOf(value: ReplyValue, nodeId: NodeId): string | null {
 
 /** As INIT takes it: what breaks no line of INFO. */
 const clusterIdForm = /^[!-~]{32}$/;
-
-/** The address in `MOVED <slot> <host>:<port>`; null for any other error. */
-export function redirectionOf(error: string): Address | null {
-  const match = /^MOVED \d+ (.+):(\d+)$/.exec(error);
-  if (match === null) return null;
-  const host = (match[1] as string).replace(/^\[(.*)\]$/, "$1");
-  return { host, port: Number(match[2]) };
-}
 
 /** Errors that go away by themselves: an election, another change under way, a node that starts or has just ended. */
 function isPassing(error: string): boolean {

@@ -37,6 +37,7 @@ test("FedCluster runs each write once, though answers are lost and leaders chang
     if (args[1] !== "RUN") return undefined;
     runs += 1;
     if (runs === 2) return "-CLUSTERDOWN No leader\r\n";
+    if (runs === 3) return "-THROTTLED too many writes are waiting for a majority of the nodes\r\n";
     if (runs % 5 !== 0) return undefined;
     run();
     return null;

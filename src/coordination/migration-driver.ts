@@ -159,6 +159,7 @@ export class MigrationDriver {
     if (!isQuestion) this.isHeldUp = step.kind === "wait";
     switch (step.kind) {
       case "log":
+        this.#assertDecided(step.word);
         if (step.word !== "fence") return this.#write([step.word, this.id]);
         return this.#options.holdSlots(outgoing, () => this.#write([step.word, this.id]));
       case "tell":
@@ -169,6 +170,15 @@ export class MigrationDriver {
         this.#targetStatus = null;
         return this.#retry();
     }
+  }
+
+  #assertDecided(word: SourceWord): void {
+    const stage = this.#targetStatus?.stage;
+    assert(
+      word !== "release" || stage === "accepted",
+      "slots to be released only after the target has accepted them",
+    );
+    assert(word !== "lift" || stage === "refused", "a fence to be lifted only after the target has refused");
   }
 
   readonly #next = (): void => {
@@ -230,6 +240,7 @@ export class MigrationDriver {
   }
 
   #acceptArgs(outgoing: OutgoingMigration, pieceCount: number): readonly string[] {
+    assert(outgoing.stage === "fenced", "only a node that has applied FENCE to send ACCEPT");
     const keyspace = this.#options.keyspace();
     const { clockMs, pins } = keyspace;
     const digest = this.#stepwise?.digest ?? digestOfSlots(keyspace, outgoing);
@@ -306,7 +317,8 @@ export class MigrationDriver {
    * Removes some keys of the slots. No client can add keys, but a transaction that gathers a key stores it again, and the walk then misses
    * it.
    */
-  #free(shard: Shard, { slots }: OutgoingMigration): void {
+  #free(shard: Shard, { slots, stage }: OutgoingMigration): void {
+    assert(stage === "released", "keys to be freed only after the target owns their slots");
     const place = this.#freePlace;
     assert(place !== null, "keys that may be left");
     const keyspace = this.#options.keyspace();

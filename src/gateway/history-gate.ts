@@ -1,6 +1,7 @@
 // Holds back the views of a new leader until it has shown that it continues the history which the gateway has seen. A leader that lacks it
 // has come back from an older copy of its disk, and the gateway's users, positions and open commands mean nothing there.
 
+import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import { isErrorReply, textsIn } from "../engine/slots/encoded-replies.ts";
 import type { LinkCalls } from "../forwarding/link-calls.ts";
@@ -58,9 +59,10 @@ export class HistoryGate {
   #ask(link: number, watch: Watch, views: readonly MemberView[]): void {
     const { calls, clock, historyChanged, passed } = this.#options;
     const first = views[0]!;
+    assert(first.state !== undefined, "only a leader's view to be compared with the known history");
     const { crc, index, term } = watch.position!;
     // A node below feature level 18 shows only whether it is behind. `sync` tells that from a leader that has been replaced.
-    const isOld = first.state?.crc === undefined;
+    const isOld = first.state.crc === undefined;
     const answered = (verdict: string | undefined): void => {
       if (this.#held.get(link) !== views) return;
       if (verdict === "0") return historyChanged(first.shardId);
@@ -76,7 +78,7 @@ export class HistoryGate {
         if (verdict === "1" || view.term > first.term || view.state === undefined)
           this.take(link, watch, view);
     };
-    if (isOld && first.term >= term && first.state!.index >= index) return answered("1");
+    if (isOld && first.term >= term && first.state.index >= index) return answered("1");
     const args = isOld ? ["sync"] : ["history", ...[term, index, crc].map(String)];
     calls().ask(link, args, (reply) => {
       const verdict = reply === null || isErrorReply(reply) ? undefined : textsIn(reply)[0];

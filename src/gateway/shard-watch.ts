@@ -2,6 +2,7 @@
 // members name a leader that the gateway cannot reach, they are asked to relay a link to it. So they are while its direct link is on trial
 // (route-trials.ts).
 
+import { assert } from "../base/assert.ts";
 import { unneeded } from "../peer/remote-shard-links.ts";
 import { type NodeId, noNode, type Term } from "../raft/types.ts";
 import { addressParts, type ShardNode } from "../shard-state/remote-shard.ts";
@@ -192,6 +193,10 @@ export class ShardWatch {
       live.find(({ link }) => link === this.link) ??
       live[0] ??
       leading[0];
+    assert(
+      chosen === undefined || (chosen.servedTerm === this.term && chosen.view!.leaderId === chosen.nodeId),
+      "commands to go only to a leader of the newest term that has passed the history check",
+    );
     this.link = chosen?.link ?? 0;
     for (const route of heard) {
       // A former leader that has not heard of the new one cannot tell what became of its requests.

@@ -8,6 +8,7 @@
 //
 // An entry may arrive twice, late, or from a deposed leader. An entry that no longer fits the state is void.
 
+import { assert } from "../base/assert.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { SnapshotFormatError } from "../keyspace/snapshots/snapshot-chunk.ts";
 import { KeyDigest } from "../keyspace/key-digest.ts";
@@ -93,6 +94,7 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
     const { slots = [], stage } = shard.outgoingMigrations.get(id) ?? {};
     if (stage === "copying" && !shard.hasLocksIn(slots)) context.feedWriter.markFenced(slots);
     if (!shard.fence(id)) return false;
+    assert(!servesAnyRange(shard, slots), "the source not to serve a slot after FENCE");
     // Clients blocked on keys of these slots retry their commands, and are then redirected to the new owner.
     for (const waiter of context.keyspace.waiters.all())
       if (
@@ -183,6 +185,10 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
       followClock(keyspace, clockMs);
       adoptPins(keyspace, pins);
       shard.accept(id);
+      assert(
+        incoming.slots.every(({ first }) => shard.table.settledEpochOf(first) >= incoming.epoch),
+        "an accepted migration to be decided for good, so that old messages are void",
+      );
       keyspace.endStaging(id);
       // Redis replicas get the keys by a full sync.
       if (digest !== new KeyDigest().text) keyspace.replicationStream = null;
@@ -202,6 +208,11 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     return true;
   },
 };
+
+/** Checks the ends of each range. */
+function servesAnyRange(shard: Shard, slots: readonly SlotRange[]): boolean {
+  return slots.some(({ first, last }) => [first, last].some((slot) => shard.standingOf(slot) === "served"));
+}
 
 /** A shard that serves no slot takes no part in changes of the pins. It must free its old keys, by the old pins, before ACCEPT brings new ones. */
 function mayHaveMissedPins(shard: Shard): boolean {

@@ -4,6 +4,7 @@
 //   RAFT.SHARD join id cluster [gossip]   this cluster is a further shard, and owns no slots; it must have no keys
 //   RAFT.SHARD hear gossip                another shard's id, log index, nodes, and slots with epochs as `0-99:3,105:7`
 
+import { assert } from "../base/assert.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { errors } from "../resp/errors.ts";
@@ -51,6 +52,7 @@ export const shardCommand = dataCommand({
 /** Applies `markReplaced`. Blocked commands are retried, and then refused. */
 export function stopReplacedShard(context: DataContext, shard: Shard): void {
   markReplaced(shard);
+  assert(!shard.table.ownsSlots(shard.id), "a replaced shard to own no slot");
   context.keyspace.replicationStream = null;
   for (const waiter of context.keyspace.waiters.all()) context.end(waiter.id, null);
 }

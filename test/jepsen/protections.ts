@@ -453,8 +453,8 @@ export const protections: readonly Protection[] = [
   {
     name: "answer-by-slot-admission",
     summary: "reads are answered for slots that went while they waited",
-    testFile: "commands/shards.test.ts",
-    title: "the keys of a command have to be here",
+    testFile: "sim/cases/rare-orders.test.ts",
+    title: "a read is refused if its slot has gone",
     edits: [
       {
         file: "engine/execution.ts",
@@ -466,8 +466,8 @@ export const protections: readonly Protection[] = [
   {
     name: "write-sent-again-to-shard",
     summary: "a command for another shard is sent once more when the answer is lost",
-    testFile: "forwarding/proxy-origin.test.ts",
-    title: "knows no outcome of writes when the link is lost",
+    testFile: "sim/cases/rare-orders.test.ts",
+    title: "a write for a shard that cannot tell outcomes",
     edits: [
       {
         file: "forwarding/logged-outcomes.ts",

@@ -216,8 +216,8 @@ export const snapshotProtections: readonly Protection[] = [
   {
     name: "snapshot-keeps-other-log",
     summary: "a follower that gets a snapshot keeps its own entries, though they are others",
-    testFile: "raft/paper-extensions.test.ts",
-    title: "usually the snapshot contains new information",
+    testFile: "sim/cases/rare-orders.test.ts",
+    title: "a deposed leader drops its entries",
     edits: [
       {
         file: "raft/install-snapshot.ts",

@@ -1,6 +1,7 @@
 // The coordinator's side of one attempt to commit a transaction. It keeps no essential state: if this node dies at any point, the
 // participants ask the home (resolver.ts).
 
+import { assert } from "../../base/assert.ts";
 import type { Timer } from "../../base/clock.ts";
 import { literalPrefixOf } from "../../base/glob.ts";
 import { randomHex } from "../../base/random.ts";
@@ -100,6 +101,8 @@ export class TwoPhaseCommit {
   readonly #prepared = new Map<ShardId, Prepared>();
   /** Shards whose values were too large to be sent. */
   readonly #unsent = new Set<ShardId>();
+  /** A COMMIT has been sent, and nothing has shown that it is void. */
+  #mayBeCommitted = false;
 
   constructor(attempt: Attempt, findings: Findings) {
     const { clock, random, time } = attempt.session;
@@ -135,6 +138,10 @@ export class TwoPhaseCommit {
   *#prepareInOrder(): Task<AttemptResult | null> {
     const { plan, session } = this.#attempt;
     for (const shardId of plan.shares.keys()) {
+      assert(
+        this.#prepared.keys().every((locked) => locked < shardId),
+        "shards to be locked in the order of their ids",
+      );
       const prepare = this.#prepareOf(shardId);
       const sentMs = session.clock.monotonicMs();
       const answer = yield* this.#askWhileRenewed(this.#callOf(shardId, prepare));
@@ -338,6 +345,7 @@ export class TwoPhaseCommit {
 
   *#commit(tried: ReadonlyMap<ShardId, TriedEnding> | null): Task<AttemptResult> {
     const { session, plan } = this.#attempt;
+    this.#assertPrepared();
     const probes = new Map(Array.from(this.#prepared, ([shardId, prepared]) => [shardId, prepared.probes]));
     const verdict = plan.decide(repliesOf(plan.probes, probes));
     const endings = new Map(
@@ -356,14 +364,18 @@ export class TwoPhaseCommit {
       stubs: plan.gathering?.values == null ? null : this.#stubs,
     });
     this.#renewal.commit(plan.home, args);
+    this.#mayBeCommitted = true;
     const answer = yield* ask(session, { shardId: plan.home, args, isRepeatable: true });
     this.#renewal.stop();
     const decided = decoded(answer, readOutcome);
+    const isRefused = decided === null && !isTransient(answer);
+    if (answer.kind === "unsent" || isRefused || decided?.needs != null || decided?.outcome === "aborted")
+      this.#mayBeCommitted = false;
     if (decided?.needs != null) return this.#afterLack(decided.needs);
     if (decided?.outcome === "aborted") this.#renewal.aborted();
     if (answer.kind === "unsent" || decided?.outcome === "aborted") return this.#end("later");
     // The home has refused it, and so has aborted the transaction or will.
-    if (decided === null && !isTransient(answer)) return this.#end(answer);
+    if (isRefused) return this.#end(answer);
     if (decided?.outcome !== "committed") return noReply;
     this.#hear(decided.clockMs);
     session.counts.commits++;
@@ -377,6 +389,16 @@ export class TwoPhaseCommit {
       yield* awaitEvictions(session, this.#attempt.checked, this.#writtenShards(known === null));
     if (steps.some(({ shardId }) => !byShard.has(shardId))) return outcomeOfError(crossShardErrors.replyLost);
     return outcomeOf(verdict.merge(repliesOf(steps, byShard)));
+  }
+
+  #assertPrepared(): void {
+    const { clockMs } = this.#findings;
+    for (const shardId of this.#attempt.plan.shares.keys()) {
+      const prepared = this.#prepared.get(shardId);
+      assert(prepared?.outcome === "prepared", "every shard to be locked before the COMMIT");
+      assert(prepared.clockMs <= clockMs, "a transaction's time not to precede that of any part");
+    }
+    assert(this.#unsent.size === 0, "the home to get all values that it needs");
   }
 
   *#writtenShards(haveFinished: boolean): Iterable<WrittenShard> {
@@ -449,6 +471,7 @@ export class TwoPhaseCommit {
     endings: ReadonlyMap<ShardId, Ending>,
   ): Task<ReadonlyMap<ShardId, readonly string[]>> {
     const { session, plan } = this.#attempt;
+    assert(decided.outcome === "committed", "only the home's commit to let other shards run their parts");
     const others =
       plan.gathering === null
         ? [...endings]
@@ -476,8 +499,8 @@ export class TwoPhaseCommit {
     );
   }
 
-  /** Only while no COMMIT can take effect. */
   #end(result: AttemptResult): AttemptResult {
+    assert(!this.#mayBeCommitted, "the coordinator to abort only while no COMMIT can take effect");
     const { plan, session } = this.#attempt;
     const { clockMs, rounds } = this.#findings;
     this.#renewal.stop();

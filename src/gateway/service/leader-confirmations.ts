@@ -1,5 +1,6 @@
 // A node's part in the confirmations that a gateway gets itself (gateway/read-confirmer.ts).
 
+import { assert } from "../../base/assert.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { ClusterMember } from "../../node/member/cluster-member.ts";
 import { noNode } from "../../raft/types.ts";
@@ -22,6 +23,10 @@ export function answerLeads(
 ): void {
   const [term = 0, leaderId = noNode] = words.map((word) => parseSafeInteger(word) ?? 0);
   if (raft.currentTerm !== term || raft.leaderId !== leaderId || leaderId === noNode) done(false);
-  else if (leaderId === id) readIndexService.confirm(done);
+  else if (leaderId === id)
+    readIndexService.confirm((isLeading) => {
+      assert(!isLeading || raft.currentTerm === term, "a leader to confirm only the term that was asked for");
+      done(isLeading);
+    });
   else done(!reports.history.contradicts(leaderId));
 }

@@ -4,6 +4,7 @@
 // its leader stays. The leader then closes the gateway's other links, so that no more can arrive, and commits an entry. A write that it has
 // not applied by then was not executed either.
 
+import { assert } from "../../base/assert.ts";
 import { unblockCommand } from "../../commands/waiting/unblock.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { ClusterMember } from "../../node/member/cluster-member.ts";
@@ -53,6 +54,10 @@ function outcomeTextsOf(
   openTerm: Term,
 ): readonly string[] {
   const { appliedIndex, appliedTerm } = member.replica.stateMachine;
+  assert(
+    openTerm <= appliedTerm + 1,
+    "an entry of a term to be applied before its writes count as not executed",
+  );
   const { kept } = member.blocked;
   const outcomes = kept.outcomesOf(gatewayId, writes, Math.max(appliedTerm, openTerm)).map((outcome, at) => {
     const waiter = kept.restoredWaiter(writes[at]!.waiterId);

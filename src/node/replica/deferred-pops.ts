@@ -7,6 +7,7 @@
 //
 // So the log has every blocked client before the write that serves it, in the order of arrival. docs/internals/safety.md has the argument.
 
+import { assert } from "../../base/assert.ts";
 import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import type { Clock } from "../../base/clock.ts";
 import { orCorrupt } from "../../base/corrupt-value.ts";
@@ -219,7 +220,9 @@ export class DeferredPops {
     const { requester } = request;
     this.#new.delete(pop);
     const startMs = clock.monotonicMs();
+    const { revision } = stateMachine.keyspace;
     pop.waiterId = reads.run(request, clock.wallMs());
+    assert(stateMachine.keyspace.revision === revision, "a pop that is not logged to change nothing");
     request.tookMs = clock.monotonicMs() - startMs;
     if (pop.waiterId === 0) {
       this.#remove(pop);

@@ -1,6 +1,7 @@
 // The entries that end a cross-shard transaction: RAFT.COMMIT, RAFT.RESOLVE and RAFT.FORGET in the home's log, and RAFT.FINISH in
 // a participant's log; and the read RAFT.RENEW, which postpones the end. A duplicate or late entry only repeats the answer.
 
+import { assert } from "../../base/assert.ts";
 import { guaranteesLevel } from "../../base/version.ts";
 import { type DataCommand, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -111,6 +112,7 @@ function decide(
   message: Commit,
 ): Result {
   const { id, endings } = message;
+  assert(part.home === own && !transactions.ended.has(id), "only the home to decide, and only once");
   // Separate commands, and the blocked clients that they serve, must find the keys unlocked.
   if (part.isPipeline) transactions.end(id, true, context.keyspace.clockMs);
   const { replies, changes, failure } = runAtHome(context, part, message);
@@ -170,6 +172,7 @@ const finish = entry(
     if (transactions.decisions.has(id)) return { id };
     const part = endPart(context.keyspace, id, ending !== null);
     if (part === undefined || ending === null) return { id };
+    assert(!transactions.prepared.has(id), "a part to run once, and after its locks are released");
     const { replies } = runPart(context, storedPartOf(id, part, context.keyspace.level), ending, true);
     transactions.keepReplies(id, replies);
     return { id, replies };

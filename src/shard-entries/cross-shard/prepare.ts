@@ -1,6 +1,7 @@
 // RAFT.PREPARE: a participant checks its part of a transaction, locks its keys and stores the part. From then on the part cannot
 // be refused. As for any command, the engine has already checked that the keys are served here and not locked.
 
+import { assert } from "../../base/assert.ts";
 import { hasChanged } from "../../engine/transactions/watch-tokens.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { shortageError } from "../../engine/limits/memory-guard.ts";
@@ -123,6 +124,7 @@ function asOfMsOf({ stubRequest }: Prepare): number {
 function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
   const { keyspace, caller } = context;
   const { id, home, isWhole, keys, sent, stubRequest } = prepare;
+  assert(!shard.transactions.ended.has(id), "a transaction that has ended not to be prepared again");
   const probes = runCalls(context, prepare.probes, 2);
   const part = new TextWriter().text(caller.user).flag(caller.noMemory);
   const { texts } = writePartCalls(part, prepare);

@@ -1,0 +1,67 @@
+// Orders of events that random histories hardly ever have. test/jepsen/prove.ts shows that each case fails without the check that it needs.
+
+import { expect, test } from "bun:test";
+import { declareLostArgs } from "../../../src/shard-entries/takeover-entries.ts";
+import { unknownNode } from "../../../src/shard-state/remote-shard.ts";
+import { StandaloneWorld } from "../shards/standalone-world.ts";
+import { VirtualWorld } from "../world/virtual-world.ts";
+import { Talk } from "./talk.ts";
+
+const raftOf = ({ process }) => process.node.member.raft;
+
+test("a deposed leader drops its entries for a snapshot that ends among them", () => {
+  const settings = { "log-segment-size": "4kb", "log-max-file-size": "8kb" };
+  const world = new VirtualWorld({ seed: 1, machines: 3, settings });
+  world.formCluster();
+  const deposed = world.leader;
+  const others = world.machines.filter((machine) => machine !== deposed);
+  for (const { name } of others) {
+    world.network.cut(deposed.name, name);
+    world.network.cut(name, deposed.name);
+  }
+  for (let count = 0; count < 40; count++) {
+    new Talk(world, deposed.name).send("INCR lost");
+    world.run(5);
+  }
+  world.runUntil("another leader", () => others.some((machine) => raftOf(machine).canServe));
+  const leader = others.find((machine) => raftOf(machine).canServe);
+  const talk = new Talk(world, leader.name);
+  for (let count = 0; count < 12; count++) talk.ask(`SET kept ${"x".repeat(30_000)}`);
+  talk.ask("RAFT.DEBUG COMPACT");
+  const { log } = leader.process.node.member.replica;
+  world.runUntil("the log is shortened", () => log.firstIndex > raftOf(deposed).commitIndex + 1);
+  expect(raftOf(leader).lastIndex).toBeLessThan(raftOf(deposed).lastIndex);
+  world.network.heal();
+  world.settle();
+  const keys = deposed.process.node.keyspace.db(0);
+  expect([keys.peek("lost"), keys.peek("kept").stringLength]).toEqual([undefined, 30_000]);
+  expect(deposed.process.node.raftStatus().snapshot.received).toBe(1);
+});
+
+test("a read is refused if its slot has gone while it waited for its confirmation", () => {
+  const world = new StandaloneWorld([1, 3], { settings: { "follower-mode": "redirect" } });
+  const { leader, machines } = world.shards[1];
+  const { id, shardedClusterId } = world.keyspaceOf(leader.name).shard;
+  const [operator, client] = [world.connect(leader.name), world.connect(leader.name, "SET {b}k old")];
+  for (const machine of machines) if (machine !== leader) machine.process.standStill(100);
+  const bar = declareLostArgs(shardedClusterId, id, { successor: "", nodes: [unknownNode] });
+  const { lastIndex } = raftOf(leader);
+  operator.send(`RAFT.RELAY ${id} ${bar.map((word) => `"${word}"`).join(" ")}`);
+  world.whole.runUntil("it is logged", () => raftOf(leader).lastIndex > lastIndex);
+  client.send("GET {b}k");
+  expect([operator.ask(), client.ask()]).toEqual([["OK"], [expect.stringMatching(/^-(CLUSTERDOWN|MOVED) /)]]);
+});
+
+test("a write for a shard that cannot tell outcomes is not sent again when its reply is lost", () => {
+  const world = new StandaloneWorld([1, 1], { levels: [11, 11] });
+  const [talk, owner] = [world.connect("an1", "INCR {b}n"), world.connect("bn1")];
+  const heal = world.whole.network.cut("bn1", "an1");
+  talk.send("INCR {b}n");
+  world.whole.run(50);
+  expect(owner.ask("GET {b}n")).toEqual(["2"]);
+  world.whole.run(5000);
+  heal();
+  expect(talk.ask()).toEqual([expect.stringMatching(/^-TIMEOUT /)]);
+  world.whole.run(2000);
+  expect(owner.ask("GET {b}n")).toEqual(["2"]);
+});

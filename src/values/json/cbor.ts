@@ -16,6 +16,7 @@ import {
   tooDeep,
   tooLarge,
 } from "./json.ts";
+import { recordValueGarbage } from "./parse.ts";
 import { containerBytes, valueBytes } from "./sizes.ts";
 import { isUtf8 } from "./utf8.ts";
 
@@ -89,6 +90,7 @@ class Decoder {
   readonly #budget: Budget;
   #at = 0;
   #valuesLeft = documentBytesMax / valueBytes;
+  #valueCount = 0;
 
   constructor(bytes: Buffer, budget: Budget) {
     this.#budget = budget;
@@ -98,6 +100,7 @@ class Decoder {
 
   value(depth: number): Json {
     this.#count(1, valueBytes);
+    recordValueGarbage(++this.#valueCount);
     const head = this.#bytes[this.#advance(1)]!;
     const kind = head >> 5;
     if (kind === major.simple) return this.#simple(head & 31);

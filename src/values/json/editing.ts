@@ -26,6 +26,8 @@ const bytesPerMatch = 150;
 const replacedBytesPerMatch = 50;
 /** Of one change. */
 const garbageBytes = 200;
+/** Of an array that has grown. */
+const garbagePerElement = 12;
 const stepsPerMatch = 100;
 const stepsPerLevel = 4;
 /** An array up to this length frees its spare capacity at each removal. */
@@ -205,7 +207,10 @@ export class Edit implements Tree {
   }
 }
 
-/** The runtime moves an array into less memory only when one assignment to `length` cuts off more than half of it, and over 64 elements. */
+/**
+ * The runtime moves an array into less memory only when one change of `length` cuts off more than half of it, and over 64 elements. A plain
+ * assignment takes a quicker way, which keeps the memory.
+ */
 function freeSpareCapacity(array: Json[], lengthBefore: number): void {
   const { length } = array;
   if (lengthBefore > shortLengthMax) {
@@ -214,7 +219,8 @@ function freeSpareCapacity(array: Json[], lengthBefore: number): void {
     peakLengths.delete(array);
   }
   array.length = 2 * length + 66;
-  array.length = length;
+  Reflect.set(array, "length", length);
+  recordGarbage(garbagePerElement * (2 * length + 66));
 }
 
 /** What a merge patch makes of a value that is no object. */

@@ -2,6 +2,7 @@
 
 import type { Budget } from "../../base/budget.ts";
 import { byteStringOf, flatCopyOf } from "../../base/byte-strings.ts";
+import { recordGarbage } from "../../base/command-garbage.ts";
 import { JsonObject, listedMembersMax } from "./json-object.ts";
 import {
   depthLimit,
@@ -37,6 +38,9 @@ const valuesMax = documentBytesMax / valueBytes;
 /** A shorter text cannot stand for more than 2 MB. */
 const estimatedLengthMin = 64 * 1024;
 
+const valuesPerRecord = 1024;
+const garbagePerValue = 256;
+
 /** Recent member names by their hash, so that objects of one shape share them. */
 const sharedNames: string[] = Array.from({ length: 1024 }, () => "");
 const sharedLengthMax = 64;
@@ -59,6 +63,11 @@ export function parseWithin(budget: Budget, text: string): Parsed {
   const size = Size.of(value);
   budget.reserve(size.memoryBytes);
   return { value, size };
+}
+
+/** To be called for each value that is read, with their count so far. A container grows in steps and is then copied. */
+export function recordValueGarbage(count: number): void {
+  if (count % valuesPerRecord === 0) recordGarbage(valuesPerRecord * garbagePerValue);
 }
 
 function parseArgument(text: string): Json {
@@ -182,6 +191,7 @@ class Parser {
 
   value(depth: number): Json {
     if (++this.#valueCount > valuesMax) throw new JsonError(tooLarge);
+    recordValueGarbage(this.#valueCount);
     const code = this.#peek();
     if (code === quote) return this.#ownString();
     if (code === 0x2d || isDigit(code)) return this.#number();

@@ -61,15 +61,15 @@ describe("UnheardAnswers", () => {
     node.leads = false;
     node.add("BLPOP k 0", "*2\r\n$1\r\nk\r\n$1\r\na\r\n");
     node.leads = true;
-    node.answers.retry();
+    node.answers.tick();
     const [first] = node.submitted.splice(0);
     first?.requester.takeBack(first);
-    node.answers.retry();
+    node.answers.tick();
     const [second] = node.submitted;
     expect(node.lines).toEqual(["raft.giveback 2 k a BLPOP k 0"]);
     second?.requester.reply.error("TIMEOUT not committed");
     second?.requester.answered(second);
-    node.answers.retry();
+    node.answers.tick();
     expect(node.submitted.length).toBe(1);
   });
 
@@ -82,11 +82,11 @@ describe("UnheardAnswers", () => {
       request?.requester.answered(request);
       if (refusal.startsWith("MOVED")) node.isElsewhere = true;
       node.canSendOn = false;
-      node.answers.retry();
+      node.answers.tick();
     }
     node.canSendOn = true;
-    node.answers.retry();
-    node.answers.retry();
+    node.answers.tick();
+    node.answers.tick();
     const call = "0: raft.giveback 2 k a BLPOP k 0";
     expect(node.sentOn).toEqual([call, call]);
     expect(node.submitted).toEqual([]);

@@ -167,13 +167,14 @@ test("a follower that is full hears its leader, is not flooded, and makes a majo
   // With the other one lost nothing can be stored by a majority: what is under way remains so, what comes is refused.
   const client = world.connect(leader.name);
   const open: string[] = [];
-  client.send(["RENAME", "k", "pending"], (reply) => open.push(reply === null ? "lost" : textOf(reply)));
   let popped = "";
   world
     .connect(leader.name)
     .send(["BLPOP", "jobs", "0"], (reply) => (popped = reply === null ? "lost" : textOf(reply)));
+  world.run(20);
   // This write makes the leader log the pop.
-  world.connect(leader.name).send(["DEL", "jobs"], () => undefined);
+  client.send(["DEL", "jobs"], () => undefined);
+  client.send(["RENAME", "k", "pending"], (reply) => open.push(reply === null ? "lost" : textOf(reply)));
   world.run(500);
   // What the same client sends after it waits for its turn, and nobody else waits for that.
   for (const args of [

@@ -104,20 +104,19 @@ test("CLIENT UNBLOCK of a command that may have taken an element waits for the o
   new Talk(world, leader.name).ask("LPUSH full job", "XGROUP CREATE s g $ MKSTREAM");
   const reading = new Worker(world, leader, "XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
   for (const machine of followers) machine.kill();
-  const workers = [
-    reading,
-    ...["BRPOP empty 0", "BRPOP full 0"].map((line) => new Worker(world, leader, line)),
-  ];
+  const [waiting, taking] = ["BRPOP empty 0", "BRPOP full 0"].map((line) => new Worker(world, leader, line));
+  const workers = [reading, taking];
   // A write to its key puts the pop into the log.
   new Talk(world, leader.name).send("DEL empty");
   world.run(2000);
-  for (const worker of workers) worker.unblock("ERROR");
+  for (const worker of [waiting, ...workers]) worker.unblock("ERROR");
   world.run(4000);
+  // It has found nothing, and an element that it takes later is requeued.
+  expect(waiting.takeReplies()).toEqual(["1", unblocked]);
   expect(workers.flatMap((worker) => worker.takeReplies())).toEqual([]);
   followers[0]!.start();
   world.run(3000);
   expect(workers.map((worker) => worker.takeReplies())).toEqual([
-    ["1", unblocked],
     ["1", unblocked],
     ["0", "[full, job]"],
   ]);

@@ -11,7 +11,7 @@ import { ExactCounters } from "../../support/exact-counters.ts";
 import { freePortRow, freePorts } from "../../support/free-ports.ts";
 import { isReady, launchGateway, startGateway } from "../../support/gateway-process.ts";
 import { Lan, lanScenario } from "../../support/lan.ts";
-import { long, longest } from "../../support/long-tests.ts";
+import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { gatewayFlags, newToken } from "../../support/tokens.ts";
@@ -271,7 +271,7 @@ async function roll({ cluster, counters }, ...pairs) {
   }
 }
 
-longest(scenario)(
+long(scenario)(
   "a cluster with passwords gets a token and then another, without an error for a gateway's clients",
   async (place) => {
     const [first, second, tap] = [newToken(), newToken(), new Wiretap(place)];

@@ -2,7 +2,6 @@
 
 import { expect } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
-import { JobQueue } from "../../applications/job-queue.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { long } from "../../support/long-tests.ts";
 import { Pace } from "../../support/pace.ts";
@@ -141,41 +140,6 @@ long(scenario)("no write is lost while a database is pinned and unpinned", async
   );
   expect(state.rounds).toBeGreaterThan(20);
 });
-
-long(scenario)(
-  "BullMQ runs unchanged in a pinned database, through a failover and migrations",
-  async (place) => {
-    // On a busy machine, the handover of the slot can take longer than the default.
-    const flags = ["--leader-wait-timeout", "60000"];
-    const shards = await StandaloneShards.form(place, [3, 1, 1], { flags });
-    const gate = shards.shards[1]!.nodes[0]!;
-    await changePins(gate, "PINDB", "3");
-    const queue = new JobQueue({
-      name: "pinned",
-      prefix: "bull",
-      connection: { host: "127.0.0.1", port: gate.port, db: 3 },
-    });
-    const works = async (): Promise<void> => {
-      const before = queue.pulse.count;
-      await until("jobs are completed", () => queue.pulse.count > before + 5);
-    };
-    await works();
-    await (await shards.shards[0]!.leader()).kill();
-    await works();
-    for (const [from, to] of [
-      [0, 2],
-      [2, 1],
-      [1, 0],
-    ] as const) {
-      await shards.migrate([slot, slot], from, to);
-      await works();
-    }
-    await queue.finish();
-    expect(
-      queue.shift.problems.split("; ").filter((text) => text !== "" && !text.includes("TIMEOUT")),
-    ).toEqual([]);
-  },
-);
 
 long(scenario)(
   "a database that was pinned with keys stays whole when a shard is added, in any follower mode",

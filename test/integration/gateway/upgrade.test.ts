@@ -7,6 +7,7 @@ import { isReady, launchGateway } from "../../support/gateway-process.ts";
 import { releasedCommits } from "../../support/history.ts";
 import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
+import { gatewayFlags, newToken } from "../../support/tokens.ts";
 import { until } from "../../support/until.ts";
 import { scenarioFrom } from "../../support/upgrade-scenario.ts";
 import { untilRisen, upgrade } from "../../support/upgrade-steps.ts";
@@ -34,17 +35,24 @@ async function count(client, key) {
 }
 
 long(scenarioFrom(releasedCommits.level18))(
-  "gateways of 0.18 and of this version read and write through an upgrade of the nodes",
+  "gateways of 0.18 and of this version read and write through an upgrade of the guide's set-up",
   async (place) => {
     const executable = executableOf(releasedCommits.level18);
     const ports = freePorts(3);
-    const flags = ["--bootstrap-expect", "3", "--join", ports.map((port) => `127.0.0.1:${port}`).join()];
+    const token = newToken();
+    const flags = [
+      ...["--cluster-token", token, "--standalone", "yes", "--bootstrap-expect", "3"],
+      ...["--join", ports.map((port) => `127.0.0.1:${port}`).join()],
+    ];
+    const top = () =>
+      runVlot(place, ["top", nodes[0].address, "--count", "1"], { VLOT_CLUSTER_TOKEN: token });
     const nodes = ports.map(
       (port, at) => new VlotProcess(place, { name: `n${at}`, port, executable, flags }),
     );
     await Promise.all(nodes.map((node) => node.start()));
     for (const node of nodes) await until("its vote", async () => (await node.field("is_voting")) === "yes");
-    const gateways = [launchGateway(place, nodes, [], executable), launchGateway(place, nodes)];
+    const login = await gatewayFlags(place, nodes[0], token);
+    const gateways = [launchGateway(place, nodes, login, executable), launchGateway(place, nodes, login)];
     for (const gateway of gateways) await until("the gateway", () => isReady(gateway));
     const clients = await Promise.all(gateways.map((gateway) => gateway.connect()));
     await clients[0].ask("ACL", "SETUSER", "app", "on", ">p", "~*", "+@all");
@@ -52,7 +60,7 @@ long(scenarioFrom(releasedCommits.level18))(
 
     const countThroughBoth = () => Promise.all(clients.map((client, at) => count(client, `counter:${at}`)));
     await countThroughBoth();
-    const before = await runVlot(place, ["top", nodes[0].address, "--count", "1"]);
+    const before = await top();
     expect(before.output).toMatch(/3 of 3 nodes answer[^]*\nGATEWAY /);
     for (const node of nodes) {
       await Promise.all([countThroughBoth(), upgrade(node)]);
@@ -67,7 +75,7 @@ long(scenarioFrom(releasedCommits.level18))(
 
     // Only the newer gateway reports its clients.
     const [older, newer] = gateways.map(({ port }) => `127.0.0.1:${port}`);
-    const { output } = await runVlot(place, ["top", nodes[0].address, "--count", "1"]);
+    const { output } = await top();
     expect(output).toMatch(new RegExp(`\n${older} +- +- +1 `));
     expect(output).toMatch(new RegExp(`\n${newer} +\\d+ +0 +1 `));
     expect(output).toContain(`Without the keys and clients of ${older}:`);

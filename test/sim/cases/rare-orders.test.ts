@@ -31,6 +31,8 @@ test("a deposed leader drops its entries for a snapshot that ends among them", (
   const { log } = leader.process.node.member.replica;
   world.runUntil("the log is shortened", () => log.firstIndex > raftOf(deposed).commitIndex + 1);
   expect(raftOf(leader).lastIndex).toBeLessThan(raftOf(deposed).lastIndex);
+  // The old links time out, so that no entry arrives before the snapshot.
+  world.run(5000);
   world.network.heal();
   world.settle();
   const keys = deposed.process.node.keyspace.db(0);

@@ -67,6 +67,19 @@ test("a command line with follower-mode standalone also has cluster-enabled no",
   expect(recommended.filter((line) => !line.includes("--cluster-enabled no"))).toEqual([]);
 });
 
+test("no line of prose has more than 200 characters, so that a diff can be read", () => {
+  const generated = /^<!-- ([\w-]+): generated[\s\S]*?^<!-- \1 end -->/gm;
+  const tooLong = pages.flatMap(({ path, prose }) =>
+    prose
+      .replace(generated, "")
+      .replace(/^ +```[\s\S]*?```$/gm, "")
+      .split("\n")
+      .filter((line) => line.length > 200 && !line.trimStart().startsWith("|"))
+      .map((line) => `${path}: ${line.slice(0, 60)}`),
+  );
+  expect(tooLong).toEqual([]);
+});
+
 test("README.md can be read to its end", () => {
   const readme = pages.find(({ path }) => path === "README.md");
   expect(readme?.text.split("\n").length).toBeLessThan(120);

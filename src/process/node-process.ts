@@ -54,6 +54,7 @@ import { IndexMarkerFile } from "../storage/notes/index-marker.ts";
 import { Security } from "../tls/security.ts";
 import { readiness } from "../web/health.ts";
 import { openWebPort } from "../web/operators.ts";
+import { heartbeatProgram } from "../threads.ts";
 import type { WebPort } from "../web/web-port.ts";
 
 /** Starts the server; returns when it runs. Ends the process when it cannot start. */
@@ -273,8 +274,7 @@ class NodeProcess {
 
   /** Without it the node serves as well, but while it is busy nobody hears of it. */
   #startHeartbeats(memory: SharedArrayBuffer): Worker {
-    // Found beside this file, in the executable too (build.ts).
-    const worker = new Worker(new URL("../heartbeat-worker.ts", import.meta.url));
+    const worker = new Worker(heartbeatProgram);
     worker.onerror = ({ message }) => this.#logger.warning(`The heartbeat thread has exited: ${message}`);
     worker.onmessage = ({ data }: MessageEvent<unknown>) => this.#logger.notice(String(data));
     worker.postMessage(memory);

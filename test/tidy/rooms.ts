@@ -323,7 +323,11 @@ export const rooms: Readonly<Record<string, Room>> = {
   setup: { rooms: [...all, "host", "cli"], modules: ["node:*"] },
   "heartbeat-worker.ts": { rooms: ["base", ...system, "peer"], modules: ["node:*"] },
   // The simulator runs the assemblies too, so only the other files here touch the machine.
-  process: { rooms: [...all, "host/host-link.ts", "host/plan.ts", "setup"], modules: ["node:*"] },
+  "threads.ts": { rooms: [] },
+  process: {
+    rooms: [...all, "host/host-link.ts", "host/plan.ts", "setup", "threads.ts"],
+    modules: ["node:*"],
+  },
   "check-install.ts": { rooms: [...all, "cli", "setup", "check-restart.ts"], modules: ["node:*"] },
   "check-restart.ts": {
     rooms: [...all, "host", "process"],

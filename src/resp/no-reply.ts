@@ -1,7 +1,20 @@
 // The reply that nobody reads: replicas that apply an entry whose client is connected elsewhere run the same handlers
-// against this one. It knows nothing; every call is an empty function.
+// against this one. It keeps nothing.
 
+import { recordGarbage } from "../base/command-garbage.ts";
 import type { Reply } from "./reply.ts";
+
+/** A handler leaves the garbage of a long reply also where nobody reads that. */
+const textsPerRecord = 1024;
+const garbagePerText = 256;
+
+let textCount = 0;
+
+function countText(): void {
+  if (++textCount < textsPerRecord) return;
+  textCount = 0;
+  recordGarbage(textsPerRecord * garbagePerText);
+}
 
 class NoReply implements Reply {
   readonly protocol = 2;
@@ -11,8 +24,12 @@ class NoReply implements Reply {
   simple(): void {}
   error(): void {}
   integer(): void {}
-  bulk(): void {}
-  bulkSlice(): void {}
+  bulk(): void {
+    countText();
+  }
+  bulkSlice(): void {
+    countText();
+  }
   nil(): void {}
   nilArray(): void {}
   array(): void {}
@@ -26,5 +43,5 @@ class NoReply implements Reply {
   verbatim(): void {}
 }
 
-/** Drops everything; has no state, so one serves all. */
+/** Drops everything, so one serves all. */
 export const noReply: Reply = new NoReply();

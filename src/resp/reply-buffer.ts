@@ -17,6 +17,7 @@
 import { assert } from "../base/assert.ts";
 import { type ByteRange, writeBytes } from "../base/byte-range.ts";
 import { bufferOf, bytesOf } from "../base/byte-strings.ts";
+import { recordGarbage } from "../base/command-garbage.ts";
 import { freeBytes } from "../base/free-bytes.ts";
 import { lastingCopyOf, newLastingBytes } from "../base/lasting-bytes.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
@@ -42,6 +43,8 @@ const pieceBytes = 1024 * 1024;
 /** Such a text is mostly a stored value, and then takes no memory. It is charged enough to have the memory measured. */
 const textChargeBytesMax = 8 * pieceBytes;
 
+/** A handler goes on after its reply has become too large. */
+const garbagePerDroppedByte = 4;
 /** The most that `takeAll` can return: the size of the largest buffer. */
 const takenBytesMax = 2 ** 32 - 1;
 
@@ -497,7 +500,9 @@ export class ReplyBuffer implements Reply {
   }
 
   #admits(bytes: number): boolean {
-    return !this.#isTooLarge && this.guard.admits(bytes);
+    if (!this.#isTooLarge) return this.guard.admits(bytes);
+    recordGarbage(garbagePerDroppedByte * chunkBytes);
+    return false;
   }
 
   /** Moves what is pending in the open buffer to the queue; its room behind that stays open. */

@@ -1,5 +1,6 @@
 // Charges XREADGROUP for its memory before it changes anything: the entries that it decodes, and those that become pending.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { pendingEntryBytes } from "../../values/collections/data-size.ts";
 import type { StreamGroup } from "../../values/stream/stream-group.ts";
@@ -37,7 +38,9 @@ export function chargeDelivery(context: DataContext, reader: GroupReader, option
   const addsPending = !isNoAck && compareIds(lastId, maxStreamId) === 0;
   let seenCount = 0;
   for (const entry of deliverable(context, reader, options)) {
-    budget.require(decodedBytesOf(entry));
+    const decodedBytes = decodedBytesOf(entry);
+    budget.require(decodedBytes);
+    recordGarbage(decodedBytes);
     if (addsPending && compareIds(entry, group.lastId) > 0) budget.grow(pendingEntryBytes);
     if (++seenCount === count) return;
   }

@@ -107,7 +107,9 @@ export class Sweep {
       ["RENAMENX", "new", "key"],
       ["DEL", "new", "huge"],
     ]);
-    const isUsedUp = Math.abs((await filled.valueBytes()) - bytes) > bytes / 20;
+    // Later commands need the stream's group.
+    const isUsedUp =
+      call.name === "xgroup|destroy" || Math.abs((await filled.valueBytes()) - bytes) > bytes / 20;
     if (isUsedUp) await this.#spoil();
     return { ...outcome, isUsedUp };
   }

@@ -68,7 +68,7 @@ export class HaltRecovery implements HaltPort {
 
   get state(): ApplyState {
     const { id, isReplaying, replica, tiering, valueRepair } = this.#options.member;
-    const { halt, lastApplied } = replica.guard;
+    const { halt, isWaiting, lastApplied } = replica.guard;
     // A node that has discarded its state has only what it can replay.
     const appliedIndex = Math.min(replica.stateMachine.appliedIndex, valueRepair.blockedIndex - 1);
     return {
@@ -78,7 +78,8 @@ export class HaltRecovery implements HaltPort {
       answeredPosition: lastApplied.position,
       haltIndex: halt?.index ?? 0,
       haltPosition: halt?.position ?? 0,
-      revision: isReplaying ? -1 : replica.stateMachine.keyspace.revision,
+      // The leader holds its snapshot back while this is -1. With 0, it sends a whole one.
+      revision: isReplaying ? (isWaiting ? 0 : -1) : replica.stateMachine.keyspace.revision,
       corruptCount: tiering.corruption.keys.length,
     };
   }

@@ -43,6 +43,8 @@ export interface CorruptionHalt {
 export class ApplyGuard {
   /** Null unless that is why the node has halted. */
   corruption: CorruptionHalt | null = null;
+  /** The next entry is not applied before more has come from the leader. */
+  isWaiting = false;
   readonly #options: ApplyGuardOptions;
   /** Where the previous process died. */
   #found: FoundMarker;
@@ -103,6 +105,12 @@ export class ApplyGuard {
 
   /** To be called before the committed entry at `index` is begun: how to apply it, null for as usual, or that it has to wait. */
   planFor(index: LogIndex): EntryPlan | null | "wait" {
+    const plan = this.#planFor(index);
+    this.isWaiting = plan === "wait";
+    return plan;
+  }
+
+  #planFor(index: LogIndex): EntryPlan | null | "wait" {
     const { skips } = this;
     const { commitIndex, id, membership } = this.#options.raft;
     // A new node first needs the log up to its own membership, with all skips of the commands before that.

@@ -67,3 +67,46 @@ test("a write for a shard that cannot tell outcomes is not sent again when its r
   world.whole.run(2000);
   expect(owner.ask("GET {b}n")).toEqual(["2"]);
 });
+
+test("a new node that restarts before it has its own membership gets a snapshot", () => {
+  const settings = { "log-segment-size": "64kb" };
+  const world = new VirtualWorld({ seed: 1, machines: 2, settings });
+  const [leader, added] = world.machines;
+  for (const machine of world.machines) machine.start();
+  world.call(leader.name, ["RAFT.CLUSTER", "INIT"]);
+  const talk = new Talk(world, leader.name);
+  for (let count = 0; count < 60; count++) talk.ask(`SET key ${"x".repeat(100_000)}`);
+  new Talk(world, added.name).send(`RAFT.CLUSTER JOIN ${leader.name}:6379`);
+  const hasPart = () => added.process.node.member?.raft.stableIndex > 25;
+  while (!hasPart()) world.run(0.25);
+  // An idle node notes its commit index on disk.
+  world.network.cut(leader.name, added.name);
+  world.run(10_000);
+  const { lastIndex } = raftOf(added);
+  added.kill();
+  world.network.heal();
+  talk.ask("RAFT.CONFIG SET log-max-file-size 128kb");
+  const { log } = leader.process.node.member.replica;
+  for (let count = 0; count < 50 && log.firstIndex < 50; count++) {
+    talk.ask(`SET key ${"x".repeat(100_000)}`);
+    world.run(1000);
+  }
+  expect(log.firstIndex).toBeGreaterThan(lastIndex + 1);
+  added.start();
+  world.run(20);
+  expect(added.process.node.member.isReplaying).toBe(true);
+  world.runUntil("it has the data", () => added.process.node.keyspace?.db(0).size === 1);
+});
+
+test("a long command is not reported as a slow sync", () => {
+  const world = new VirtualWorld({ seed: 1, machines: 3 });
+  world.formCluster();
+  const { leader } = world;
+  const { sync } = leader.process.node.member.replica;
+  new Talk(world, leader.name).send("SET key value");
+  while (!sync.isUnderWay) world.run(0.0625);
+  leader.process.standStill(600);
+  world.run(700);
+  expect(sync.isUnderWay).toBe(false);
+  expect(sync.statistics.maxMicros).toBeLessThan(200_000);
+});

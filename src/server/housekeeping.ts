@@ -119,7 +119,7 @@ export class Housekeeping {
     const idleMsMax = this.#options.config.get("timeout") * 1000;
     for (const client of this.#server.clients) {
       const { connection } = client;
-      if (client.outputBytes > 0) connection.checkOutputLimit();
+      if (client.outputBytes > 0) connection.checkUnreadOutput(nowMs);
       if (connection.isGuest && nowMs - client.createdAtMs > guestMsMax) connection.turnAway();
       const isExempt = idleMsMax === 0 || connection.isWaiting || client.type !== "normal";
       if (isExempt || nowMs - client.lastActiveAtMs <= idleMsMax) continue;

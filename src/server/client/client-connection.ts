@@ -34,6 +34,8 @@ import type { Client } from "./client.ts";
 const commandsPerTurnMax = 1000;
 /** Unsent output is reported to the memory budget in steps of this size. */
 const recordedBytesMin = 4096;
+/** A client that has taken no reply for so long may be waiting to send. */
+const unreadMsMin = 500;
 
 export interface ClientConnectionOptions {
   readonly socket: ClientSocket;
@@ -351,7 +353,10 @@ export class ClientConnection implements WindowedInput {
     this.#timeReplies();
     this.#recordedBytes = Math.min(this.#recordedBytes, this.#out.sizeBytes);
     if (!this.#closing && this.#takeover === null) this.#updateHold();
-    if (this.#out.sizeBytes < unsentBytes) this.client.lastActiveAtMs = this.#host.clock.monotonicMs();
+    if (this.#out.sizeBytes < unsentBytes) {
+      this.client.lastActiveAtMs = this.#host.clock.monotonicMs();
+      this.#hold.extraBytes = 0;
+    }
     if (this.#awaitsOutput && !this.#out.isFull) {
       this.#awaitsOutput = false;
       this.#host.processLater(this);
@@ -395,6 +400,18 @@ export class ClientConnection implements WindowedInput {
     const taken = Math.max(0, this.#socket.write(bytes));
     this.#host.statistics.netOutputBytes += taken;
     return taken;
+  }
+
+  /** To be called periodically while replies are unsent. Reads on from a client that may not read before it has sent all. */
+  checkUnreadOutput(nowMs: number): void {
+    this.checkOutputLimit();
+    if (this.#closed || !this.#awaitsOutput || nowMs - this.client.lastActiveAtMs < unreadMsMin) return;
+    const { memoryBudget } = this.#host;
+    this.#hold.extraBytes = Math.min(
+      Math.max(0, memoryBudget.spareBytes / 2),
+      this.#host.queryBufferBytesMax(),
+    );
+    this.#updateHold();
   }
 
   /** Closes the client if it has left too many replies unread for too long. */

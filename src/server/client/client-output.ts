@@ -15,10 +15,7 @@ import { OutputLimit } from "./output-limit.ts";
 import type { ClientSocket } from "./peer-connection.ts";
 import type { Statistics } from "../metrics/statistics.ts";
 
-/**
- * Unsent replies above which a client's commands wait. Generous, because many clients send a whole pipeline before they
- * read the first reply: both sides waiting for the other would be for ever.
- */
+/** Unsent replies above which a client's commands wait. Generous, because many clients send a whole pipeline before they read the first reply. */
 const outputBytesMax = 64 * 1024 * 1024;
 /** Where memory is short, they wait once it holds half as much as is left, and at least this. */
 const outputBytesMin = 64 * 1024;

@@ -1,8 +1,10 @@
 // What a gateway answers by itself: the commands about connections and the server, and its other ports.
 
 import { expect } from "bun:test";
+import { createConnection } from "node:net";
 import { join } from "node:path";
 import { allCommands } from "../../../src/commands/all-commands.ts";
+import { encodeRequests } from "../../../src/resp/request-encoder.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
@@ -10,6 +12,27 @@ import { isReady, launchGateway, startGateway } from "../../support/gateway-proc
 import { askByHttp } from "../../support/http-nodes.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
+
+scenario(
+  "a client that sends a whole pipeline before it reads gets all replies, however large",
+  async (place) => {
+    const cluster = await Cluster.form(place, 1);
+    const gateway = await startGateway(place, cluster.nodes);
+    const value = "x".repeat(1_000_000);
+    await (await gateway.connect()).ask("SET", "large", value);
+    const gets = Array.from({ length: 100 }, () => ["GET", "large"]);
+    const sets = Array.from({ length: 30 }, () => ["SET", "other", value]);
+    for (const { port } of [cluster.nodes[0], gateway]) {
+      const socket = createConnection(port, "127.0.0.1").pause();
+      await new Promise((resolve) => socket.write(encodeRequests([...gets, ...sets, ["QUIT"]]), resolve));
+      let bytes = 0;
+      for await (const chunk of socket) bytes += chunk.length;
+      expect(bytes).toBe(
+        gets.length * `$1000000\r\n${value}\r\n`.length + (sets.length + 1) * "+OK\r\n".length,
+      );
+    }
+  },
+);
 
 scenario("INFO, CLIENT LIST, CONFIG and SLOWLOG answer as on a single Redis", async (place) => {
   const cluster = await Cluster.form(place, 1);

@@ -546,7 +546,7 @@ export class Execution implements DataContext {
     this.#budgets.next();
     this.#isScript = command.group === "scripting";
     this.#isOfScript = false;
-    this.innerCalls = hasHeardCalls ? this.#events.innerCalls() : unheardCalls;
+    this.innerCalls = hasHeardCalls && call.standsForRead !== true ? this.#events.innerCalls() : unheardCalls;
     this.#reported = hasHeardCalls ? call : null;
     this.#readsReport = report?.wantsReads === true ? report : null;
     this.#waiterId = 0;

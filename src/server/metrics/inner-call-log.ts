@@ -203,7 +203,7 @@ export class InnerCallLog implements InnerCalls {
 
   /** To be called before `outerEnded` for a request of another process. The steps of cross-shard commands are not the client's own calls. */
   passOn(senderId: number, request: Request): void {
-    const calls = request.standsForRead ? undefined : this.#gateways.get(senderId);
+    const calls = this.#gateways.get(senderId);
     if (calls === undefined || (request.command.script === undefined && !isTransaction(request))) return;
     for (const { counters, recentCount, recentMs } of this.#recent) {
       calls.add("calls", counters.name, recentCount);

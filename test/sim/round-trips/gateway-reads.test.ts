@@ -82,6 +82,7 @@ test("a logged read is counted once, also after a trial", () => {
   expect(counters.hits - before).toBe(1);
   distant.world.whole.run(500);
   expect(talk.ask("INFO commandstats")[0]).toContain("cmdstat_hget:calls=1,");
+  expect(distant.talk("leader").ask("INFO commandstats")[0]).not.toContain("cmdstat_hget:");
 });
 
 test("an endless pipeline does not stall, and its reads take one round trip again after its last write", () => {

@@ -5,6 +5,7 @@ import { archiveLines, archiveSummary } from "../health/archive-view.ts";
 import type { Finding, Severity } from "../health/finding.ts";
 import { gatewayLines, gatewayViews } from "../health/gateway-view.ts";
 import type { WholeView } from "../health/shards-poller.ts";
+import { leaderText } from "../health/summaries.ts";
 import { isEncrypting } from "./encryption.ts";
 import { reachedCluster } from "./polled-cluster.ts";
 import { tierLines } from "../health/tier-view.ts";
@@ -47,7 +48,7 @@ function reportOf({ cluster: { nodes, findings }, shards }: WholeView): string {
   const leads =
     shards.length > 1
       ? `${leaders.length} of ${shards.length} shards have a leader`
-      : `${leaders[0]?.address ?? "no node"} is the leader`;
+      : leaderText(leaders[0], nodes);
   const head = `${answering.length} of ${nodes.length} nodes answer, ${leads}.`;
   const facts = [
     ...archiveLines(archiveSummary(shards)),

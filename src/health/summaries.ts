@@ -49,6 +49,12 @@ export interface Headline {
   readonly detail: string;
 }
 
+/** `leader` is the node that has answered as such. */
+export function leaderText(leader: NodeView | undefined, nodes: readonly NodeView[]): string {
+  if (leader !== undefined) return `${leader.address} is the leader`;
+  return nodes.some(({ busyLeader }) => busyLeader !== null) ? "the leader is busy" : "no node is the leader";
+}
+
 /** Sums up the findings about all nodes. */
 export function headlineOf(
   nodes: readonly NodeView[],
@@ -60,7 +66,7 @@ export function headlineOf(
   const leads =
     shardCount > 1
       ? `${leaders.length} of ${shardCount} shards have a leader`
-      : `${leaders[0]?.address ?? "No node"} is the leader`;
+      : leaderText(leaders[0], nodes).replace(/^(no|the) /, (word) => word[0]!.toUpperCase() + word.slice(1));
   const detail = `${leads}, ${answering} of ${nodes.length} ${nodes.length === 1 ? "node answers" : "nodes answer"}.`;
   const risks = findings.filter(({ severity }) => severity === "risk").length;
   if (findings.some(({ severity }) => severity === "down"))

@@ -146,6 +146,7 @@ export class Ticks {
     // The runtime drops fractions: the timer would fire just before the core has something to do.
     const pauseMs = Math.ceil(Math.min(delayMs, Math.max(1, member.raft.wakeAtMs - nowMs)));
     this.#dueMs = nowMs + pauseMs;
+    member.replica.sync.expectLoop(this.#dueMs);
     this.#timer?.cancel();
     this.#timer = clock.after(pauseMs, () => this.tick());
   }

@@ -60,6 +60,9 @@ export class LogSync {
   #lastMs = 0;
   /** When a slow disk would have finished the current sync. */
   #dueMs = 0;
+  #loopDueMs = Infinity;
+  /** For how long the loop could not have seen the end of the current sync. */
+  #lateMs = 0;
   /** A sync has been requested, which counts even with log-fsync off. */
   #isWanted = false;
   #stopped = false;
@@ -106,6 +109,18 @@ export class LogSync {
     return this.#startedMs === null ? 0 : Math.max(0, this.#options.clock.monotonicMs() - this.#dueMs);
   }
 
+  /** The loop is to run again by `dueMs`. The time by which it is late, as in a long command, is not reported as the disk's. */
+  expectLoop(dueMs: number): void {
+    this.#addLateTime();
+    this.#loopDueMs = dueMs;
+  }
+
+  #addLateTime(): void {
+    if (this.#startedMs === null) return;
+    const lateMs = this.#options.clock.monotonicMs() - Math.max(this.#loopDueMs, this.#startedMs);
+    if (lateMs > 0) this.#lateMs += lateMs;
+  }
+
   /** No further events are reported. */
   stop(): void {
     this.#stopped = true;
@@ -127,6 +142,7 @@ export class LogSync {
     const sizeBytes = log.sizeBytesAfter(log.durableIndex);
     if (isUsual && this.#isSyncedAtOnce(sizeBytes)) return this.now();
     this.#startedMs = clock.monotonicMs();
+    this.#lateMs = 0;
     if (trace?.isOn === true) trace.mark("syncing", log.lastIndex);
     this.#dueMs = this.#startedMs + sizeBytes / slowBytesPerMs;
     log.syncInBackground((error, index, term) => this.#ended(error, index, term));
@@ -181,10 +197,11 @@ export class LogSync {
   #ended(error: DiskError | null, index: LogIndex, term: Term): void {
     const { events, raft, trace } = this.#options;
     const startedMs = this.#startedMs ?? 0;
+    this.#addLateTime();
     this.#startedMs = null;
     if (this.#stopped) return;
     if (error !== null) return events.failed(error);
-    const tookMs = this.#note(startedMs);
+    const tookMs = this.#note(startedMs, this.#lateMs);
     if (trace?.isOn === true) trace.mark("synced", index);
     raft.stable(index, term);
     trace?.longWaits.synced(tookMs);
@@ -193,11 +210,13 @@ export class LogSync {
   }
 
   /** Returns how long the sync took that has ended. */
-  #note(startedMs: number): number {
-    const tookMs = this.#options.clock.monotonicMs() - startedMs;
-    this.#lastMs = tookMs;
+  #note(startedMs: number, lateMs = 0): number {
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#lastMs = nowMs - startedMs;
+    // Short delays cannot be told from a sync that is still running.
+    const tookMs = this.#lastMs - (lateMs > slowDiskMs ? lateMs : 0);
     this.statistics.note(tookMs);
-    this.statistics.recordRecent(tookMs, startedMs + tookMs);
+    this.statistics.recordRecent(tookMs, nowMs);
     if (tookMs > slowSyncMs)
       this.#options.logger.warning(`Slow log sync: ${Math.round(tookMs)} ms. Is the disk overloaded?`);
     return tookMs;

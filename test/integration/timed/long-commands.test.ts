@@ -102,6 +102,7 @@ longest(scenario)("doctor on a follower names the script that the leader is busy
   (await place.connect(leader.port)).ask(...(await longScript(leader, "key", 25_000))).catch(() => undefined);
   await until("the leader to be busy", () => follower.field("leader_busy"));
   const { output } = await runVlot(place, ["doctor", follower.address], withToken);
+  expect(output).toStartWith("2 of 3 nodes answer, the leader is busy.");
   expect(output.replaceAll(/\s+/g, " ")).toContain(
     `${leader.address} is busy with EVAL_RO of user default, since`,
   );

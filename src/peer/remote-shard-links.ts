@@ -74,6 +74,8 @@ const encryptedSilenceFactor = 10;
 const pollsPerTimeout = 2;
 /** The delay before an unreachable node is tried again. */
 const pauseMs = 100;
+/** A relay to a dead leader ends at once, until the next election. Only the first loss of such a series is logged. */
+const repeatedLossMs = 1000;
 
 /** All links of one node to and from other shards. */
 export class RemoteShardLinks {
@@ -251,6 +253,7 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   /** For a gateway whose login is refused, and the login that it has tried last. */
   readonly #refusals = new Backoff("login");
   #refusedLogin = "";
+  #lostMs = -Infinity;
   lastFailure = "";
 
   constructor(
@@ -379,7 +382,10 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   closed(reason: string): void {
     // The node may come back as a newer build.
     this.#version = peerVersionOf(this.#environment.featureLevel);
-    this.#environment.logger[reason === unneeded ? "verbose" : "notice"](`${this.#name} lost: ${reason}`);
+    const { clock, logger } = this.#environment;
+    const isRepeated = clock.monotonicMs() - this.#lostMs < repeatedLossMs;
+    logger[reason === unneeded || isRepeated ? "verbose" : "notice"](`${this.#name} lost: ${reason}`);
+    if (reason !== unneeded) this.#lostMs = clock.monotonicMs();
     const unsent = this.sender?.takeUnsentRequestIds() ?? [];
     this.link = this.sender = this.busyLink = null;
     if (unsent.length > 0)

@@ -1,15 +1,20 @@
 // Entries of streams in replies: an ID and an array of fields, each followed by its value.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import type { StreamId } from "../../values/stream/stream-id.ts";
 import type { StreamEntry } from "../../values/stream/stream-value.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { type Uint64, uint64Max } from "../../base/numbers/uint64.ts";
 
+/** Of finding and decoding an entry. */
+const garbagePerItem = 256;
+
 /** Up to `count` of what comes; with a count of 0, all of it. */
 export function take<Item>(items: Iterable<Item>, count: number | bigint): Item[] {
   const taken: Item[] = [];
   for (const item of items) {
+    recordGarbage(garbagePerItem);
     taken.push(item);
     if (taken.length === count) break;
   }
@@ -25,6 +30,7 @@ export function takeEntries(
   const taken: StreamEntry[] = [];
   for (const entry of entries) {
     budget.require(decodedBytesOf(entry));
+    recordGarbage(garbagePerItem);
     taken.push(entry);
     if (taken.length === count) break;
   }
@@ -33,8 +39,9 @@ export function takeEntries(
 
 /** The memory of an entry as objects and strings. */
 export function decodedBytesOf({ fields }: StreamEntry): number {
-  let bytes = 128 + 56 * fields.length;
-  for (const text of fields) bytes += text.length;
+  let bytes = 256 + 72 * fields.length;
+  // The allocator rounds up.
+  for (const { length } of fields) bytes += length + (length >> 2);
   return bytes;
 }
 

@@ -1,6 +1,7 @@
 // The connections of an application that never retries or reconnects. An error reply, an unknown outcome or a closed connection
 // fails the history.
 
+import { workErrors } from "../../../src/resp/work-errors.ts";
 import type { Random } from "../../../src/base/random.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import type { Step } from "../../workload/step.ts";
@@ -37,6 +38,8 @@ export class GatewayClients implements LastingConnections {
     const isAnswered = ending.kind === "answered";
     if (isAnswered && ending.reply.kind !== "error") return;
     const text = isAnswered ? textOf(ending.reply) : ending.text;
+    // By design, a read is not sent to a third node.
+    if (text.slice(1) === workErrors.readGivenUp) return;
     if (!errorsOfTheLoad.test(text.slice(1))) throw noticed(args, text);
   }
 

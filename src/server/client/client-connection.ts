@@ -527,6 +527,11 @@ export class ClientConnection implements WindowedInput {
     return this.#isSocketGone ? -1 : (this.#socket.fd ?? -1);
   }
 
+  /** It has neither sent nor taken a byte since `sinceMs`, although it could have. Its own command may have run all that time. */
+  isInactiveSince(sinceMs: number): boolean {
+    return this.client.lastActiveAtMs < sinceMs && !this.#out.isUnoffered;
+  }
+
   get isClosing(): boolean {
     return this.#closing;
   }

@@ -72,7 +72,7 @@ export class ClientMemory {
     // The large reply of an active client may have taken all that was left.
     const sparesActive = memoryBudget.usedReserveShare < activeReserveShare;
     const large = [...clients.values()]
-      .map((client) => holdingOf(client, client.lastActiveAtMs < stalledSinceMs))
+      .map((client) => holdingOf(client, client.connection.isInactiveSince(stalledSinceMs)))
       .filter(
         ({ bytes, client, isStalled }) =>
           bytes >= closedBytesMin && !client.noEvict && (isStalled || !sparesActive),

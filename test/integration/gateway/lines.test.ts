@@ -138,3 +138,19 @@ for (const isSecured of [false, true]) {
     });
   });
 }
+
+longest(lanScenario)("every client gets its share of a line of 5 Mbit/s", async (place) => {
+  const { connect, gateway, lan, leader } = await startSite(place, { isSecured: true });
+  const keys = [...Array(40).fill("small"), "large"];
+  const clients = await Promise.all(keys.map(() => connect(gateway)));
+  await (await connect(leader)).ask("MSET", "small", "x".repeat(3000), "large", "y".repeat(10_000));
+  lan.throttle(gateway.machine, 5);
+  const counts = keys.map(() => 0);
+  let total = 0;
+  await Promise.all(
+    clients.map(async (client, at) => {
+      for (; total < 2000; total++, counts[at]++) expect(await client.ask("GET", keys[at])).toMatch(/^[xy]/);
+    }),
+  );
+  expect(Math.min(...counts)).toBeGreaterThan(Math.max(...counts) / 5);
+});

@@ -53,16 +53,19 @@ function addEntry(writer: DigestWriter, entry: KeyEntry): void {
 }
 
 const pieceLength = 16 * 1024;
-/** A piece is made of many short strings. */
-const garbagePerByte = 8;
+/** A piece is made of many strings, of which those of numbers are very short. */
+const garbagePerByte = 4;
+const garbagePerText = 128;
 
 /** Gathers texts, as a call of the hasher costs as much as hashing hundreds of bytes. */
 class DigestWriter implements PartWriter {
   readonly #hasher = new Bun.CryptoHasher("sha1");
   #piece = "";
+  #textCount = 0;
 
   raw(text: string): void {
     this.#piece += text;
+    this.#textCount++;
     if (this.#piece.length >= pieceLength) this.#flush();
   }
 
@@ -89,7 +92,8 @@ class DigestWriter implements PartWriter {
 
   #flush(): void {
     this.#hasher.update(this.#piece, "latin1");
-    recordGarbage(garbagePerByte * this.#piece.length);
+    recordGarbage(garbagePerByte * this.#piece.length + garbagePerText * this.#textCount);
+    this.#textCount = 0;
     this.#piece = "";
   }
 }

@@ -527,9 +527,12 @@ export class ClientConnection implements WindowedInput {
     return this.#isSocketGone ? -1 : (this.#socket.fd ?? -1);
   }
 
-  /** It has neither sent nor taken a byte since `sinceMs`, although it could have. Its own command may have run all that time. */
+  /** It has neither sent nor taken a byte since `sinceMs`, and the reason is not that it waits for this server. */
   isInactiveSince(sinceMs: number): boolean {
-    return this.client.lastActiveAtMs < sinceMs && !this.#out.isUnoffered;
+    const { lastActiveAtMs, wait } = this.client;
+    if (lastActiveAtMs >= sinceMs) return false;
+    if (this.#out.isBackedUp || wait.isForOthers) return true;
+    return this.#out.sizeBytes === 0 && !this.#hold.isPaused && !this.isWaiting;
   }
 
   get isClosing(): boolean {

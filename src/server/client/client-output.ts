@@ -41,12 +41,13 @@ export class ClientOutput {
   shownError = (text: string): string | null => text;
   /** The replies that wait in the client's queue for an earlier one. */
   keptBytes = 0;
+  /** The socket has not taken all that it was last offered. */
+  isBackedUp = false;
   #aside: ReplyBuffer | null = null;
   #mode: ReplyMode = "on";
   #errorsCounted = 0;
   #peakBytes = 0;
   #dropped = false;
-  #isBackedUp = false;
   /** How much of the buffer is older than the reply that is written next. */
   #earlierBytes = 0;
 
@@ -108,11 +109,6 @@ export class ClientOutput {
   /** The buffer that replies are written into, and the most that a flush has found waiting. */
   get buffer(): { readonly bytes: number; readonly peakBytes: number } {
     return { bytes: this.#buffer.capacityBytes, peakBytes: this.#peakBytes };
-  }
-
-  /** There are replies, and the socket has not been offered any of them yet. */
-  get isUnoffered(): boolean {
-    return !this.#isBackedUp && this.#buffer.sizeBytes > 0;
   }
 
   /** So much is unsent that the client's commands must wait. */
@@ -191,7 +187,7 @@ export class ClientOutput {
     if (sizeBytes > this.#peakBytes) this.#peakBytes = sizeBytes;
     this.#statistics.writesProcessed++;
     const sent = this.#buffer.flushTo(this.#write);
-    this.#isBackedUp = !sent;
+    this.isBackedUp = !sent;
     this.#earlierBytes = this.#buffer.sizeBytes;
     if (sent) this.#limit.clear();
     if (sent && this.#memory.spareBytes < keptBuffersBytes) this.#buffer.freeIfEmpty();

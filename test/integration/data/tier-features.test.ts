@@ -1,7 +1,7 @@
 // The tier together with other features. A node without a tier gets the same commands, and must give the same replies.
 
 import { expect } from "bun:test";
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { Cluster } from "../../support/cluster.ts";
 import { foundedNode } from "../../support/founded-node.ts";
 import { freePorts } from "../../support/free-ports.ts";
@@ -234,11 +234,16 @@ long(scenario)("on a full disk values stay in memory, and leave when there is sp
   const batches = inBatches(250);
   for (const keys of batches) await writeMixed(client, keys, rounds);
   const digest = await node.ask("DEBUG", "DIGEST");
-  // The tier could use the reserve. The node would make it again, so it stands still meanwhile.
-  node.pause();
-  rmSync(`${node.directory}/reserve`);
-  disk.fill(node);
-  node.resume();
+  // The tier could use the reserve. The node makes it again from any space that comes free, as after a snapshot that was under way.
+  const reserve = `${node.directory}/reserve`;
+  await until("a full disk without a reserve", async () => {
+    node.pause();
+    rmSync(reserve, { force: true });
+    disk.fill(node);
+    node.resume();
+    await Bun.sleep(500);
+    return (statSync(reserve, { throwIfNoEntry: false })?.size ?? 0) < 100_000;
+  });
   await client.ask("CONFIG", "SET", "tier-memory", "256kb");
   await until("the error", async () => String(await client.ask("INFO", "tier")).includes(disk.code));
   expect((await runVlot(place, ["doctor", node.address])).output).toContain("cannot write to its tier");

@@ -10,6 +10,7 @@ import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { systemRandom } from "../../platform/system-random.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
 import { ClusterClient } from "../cluster-client.ts";
 import { type Lost, problemIn } from "../node-connection.ts";
 import { Retries } from "../retries.ts";
@@ -18,6 +19,8 @@ import { FollowError, TakenOverError } from "./import-errors.ts";
 
 const answerMsMax = 10_000;
 const pauseMs = 100;
+/** A slot migration that is reported as done refuses an import until its source has cleaned up. */
+const migrationEndMsMax = 10_000;
 /** An election takes less. */
 const silentOutageMs = 3000;
 /** The limit on writes in flight. The leader batches many into one entry, and the nodes do other work between entries. */
@@ -156,8 +159,10 @@ export class FedCluster {
   }
 
   async #ask(args: readonly string[]): Promise<ReplyValue> {
+    const migrationEnd = new Retries(migrationEndMsMax, pauseMs);
     for (;;) {
       const answer = await this.#send(args);
+      if (problemIn(answer) === shardErrors.importDuringMigration && (await migrationEnd.next())) continue;
       if (!(await this.#mayAskAgain(answer)) && answer.kind !== "lost") return answer;
     }
   }

@@ -145,10 +145,10 @@ async function disaster(place, sizes) {
     expect(nodes.map(({ log }) => log).join("")).not.toContain(secret);
 }
 
-longest(scenario)(`three nodes are restored to any time from their archive (SEED=${seed})`, (place) =>
+long(scenario)(`three nodes are restored to any time from their archive (SEED=${seed})`, (place) =>
   disaster(place, [3]),
 );
 
-long(scenario)(`three shards are restored to any time from their archive (SEED=${seed})`, (place) =>
+longest(scenario)(`three shards are restored to any time from their archive (SEED=${seed})`, (place) =>
   disaster(place, [3, 3, 3]),
 );

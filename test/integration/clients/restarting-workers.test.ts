@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
 import { freePortRow } from "../../support/free-ports.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
@@ -62,7 +62,7 @@ long(scenario)("workers that loop on BRPOP at every node lose no job in rolling 
   expect(taken.length).toBe(new Set(taken).size);
 });
 
-long(scenario)(
+longest(scenario)(
   "workers on several shards lose no job when all shards are restarted at once",
   async (place) => {
     const port = freePortRow(3);

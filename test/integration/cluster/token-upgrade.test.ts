@@ -8,7 +8,7 @@ import { executableOf } from "../../support/executable.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { isReady, launchGateway, startGateway } from "../../support/gateway-process.ts";
 import { releasedCommits } from "../../support/history.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { gatewayFlags, newToken } from "../../support/tokens.ts";
 import { until } from "../../support/until.ts";
@@ -74,7 +74,7 @@ async function reloadTokens(place, nodes, counters, tokens) {
   }
 }
 
-const fromRelease = long(scenarioFrom(releasedCommits.level17));
+const fromRelease = longest(scenarioFrom(releasedCommits.level17));
 
 fromRelease("a gateway of 0.17 serves through the upgrade and the first step to a token", async (place) => {
   const nodes = await releasedNodes(place);

@@ -4,7 +4,7 @@ import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
 import { executableOf } from "../../support/executable.ts";
 import { releasedCommits } from "../../support/history.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { until } from "../../support/until.ts";
 import { scenarioFrom } from "../../support/upgrade-scenario.ts";
 import { makeLeader, untilRisen, upgrade } from "../../support/upgrade-steps.ts";
@@ -57,7 +57,7 @@ class Appender {
   }
 }
 
-long(scenarioFrom(commit))(
+longest(scenarioFrom(commit))(
   "a rolling upgrade loses, repeats and reorders no pipelined command",
   async (place) => {
     const flags = ["--follower-mode", "standalone"];

@@ -2,7 +2,7 @@
 
 import { expect } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { until } from "../../support/until.ts";
@@ -10,7 +10,7 @@ import { until } from "../../support/until.ts";
 const elements = 60_000;
 const batch = 2000;
 
-long(scenario)(
+longest(scenario)(
   "a large slot migrates under writes, and survives the death of both leaders",
   async (place) => {
     const formed = await StandaloneShards.form(place, [3, 3]);

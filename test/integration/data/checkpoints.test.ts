@@ -8,7 +8,7 @@ import { Cluster } from "../../support/cluster.ts";
 import { executableOf, vlotExecutable } from "../../support/executable.ts";
 import { foundedNode } from "../../support/founded-node.ts";
 import { releasedCommits } from "../../support/history.ts";
-import { longest, long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { checkMixed, inBatches, tierFigure, writeMixed } from "../../support/mixed-values.ts";
 import {
   pagedCalls,
@@ -145,7 +145,7 @@ longest(scenario)(
   },
 );
 
-long(scenarioFrom(releasedCommits.level15))(
+longest(scenarioFrom(releasedCommits.level15))(
   "an upgrade with tiers that is held at level 15 is rolled back",
   async (place) => {
     const old = executableOf(releasedCommits.level15);
@@ -175,7 +175,7 @@ long(scenarioFrom(releasedCommits.level15))(
   },
 );
 
-long(scenario)("several connections read distant parts of one export", async (place) => {
+longest(scenario)("several connections read distant parts of one export", async (place) => {
   const node = await (await Cluster.form(place, 1, { flags: ["--tier-memory", "1mb"] })).leader();
   const client = await node.connect();
   for (const keys of inBatches(4000)) await writeMixed(client, keys, new Uint8Array(4000));

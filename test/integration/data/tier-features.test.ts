@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { Cluster } from "../../support/cluster.ts";
 import { foundedNode } from "../../support/founded-node.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { checkMixed, inBatches, mixedValue, tierFigure, writeMixed } from "../../support/mixed-values.ts";
 import { RedisReplica } from "../../support/redis-replica.ts";
 import type { RespClient } from "../../support/resp-client.ts";
@@ -126,72 +126,82 @@ async function expectOnWebPort(port: number): Promise<void> {
   expect(metrics).toMatch(/^vlot_tier_cold_bytes\S* \d{7}/m);
 }
 
-long(scenario)("shards with tiers answer, migrate and are restored like one node without", async (place) => {
-  const { archive, options, ports, tls } = await securedOptions(place);
-  const first = await Cluster.form(place, 3, options);
-  const added = await Cluster.start(place, 1, { ...options, prefix: "added-" });
-  const reference = await (await Cluster.form(place, 1, { prefix: "plain-" })).leader();
-  const node = first.nodes[1]!;
-  const client = await place.connect(ports.get(node.name)![0]!, { password, tls });
-  const plain = await reference.connect();
-  const expectSame = async (commands: Commands): Promise<void> => {
-    const [replies, wanted] = await Promise.all([client.askAll(commands), plain.askAll(commands)]);
-    expect(wanted.filter((reply) => /^-[A-Z]/.test(String(reply)))).toEqual([]);
-    expect(replies).toEqual(wanted);
-  };
-  const vlot = async (...args: readonly string[]): Promise<string> => {
-    const { status, output, errors } = await runVlot(place, args, { VLOT_REQUIREPASS: password });
-    expect([args, status === 0 ? "" : output + errors]).toEqual([args, ""]);
-    return output;
-  };
-  const load = async (batches: readonly number[][]): Promise<void> => {
-    for (const keys of batches) await Promise.all([client, plain].map((to) => writeMixed(to, keys, rounds)));
-  };
-  await load(inBatches(keyCount).slice(0, 1));
-  await expectSame(otherValues);
-  await load(inBatches(keyCount).slice(1, 10));
-  expect(await tierFigure(client, "cold_bytes")).toBeGreaterThan(10e6);
-  await expectSame(
-    split(
-      "FT.CREATE hashes PREFIX 1 h: SCHEMA t TEXT n NUMERIC g TAG",
-      "FT.CREATE documents ON JSON PREFIX 1 j: SCHEMA $.n AS n NUMERIC $.v AS v VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2",
-    ),
-  );
-  await expectSame(queries);
-  await expectOnWebPort(ports.get(node.name)![1]!);
+longest(scenario)(
+  "shards with tiers answer, migrate and are restored like one node without",
+  async (place) => {
+    const { archive, options, ports, tls } = await securedOptions(place);
+    const first = await Cluster.form(place, 3, options);
+    const added = await Cluster.start(place, 1, { ...options, prefix: "added-" });
+    const reference = await (await Cluster.form(place, 1, { prefix: "plain-" })).leader();
+    const node = first.nodes[1]!;
+    const client = await place.connect(ports.get(node.name)![0]!, { password, tls });
+    const plain = await reference.connect();
+    const expectSame = async (commands: Commands): Promise<void> => {
+      const [replies, wanted] = await Promise.all([client.askAll(commands), plain.askAll(commands)]);
+      expect(wanted.filter((reply) => /^-[A-Z]/.test(String(reply)))).toEqual([]);
+      expect(replies).toEqual(wanted);
+    };
+    const vlot = async (...args: readonly string[]): Promise<string> => {
+      const { status, output, errors } = await runVlot(place, args, { VLOT_REQUIREPASS: password });
+      expect([args, status === 0 ? "" : output + errors]).toEqual([args, ""]);
+      return output;
+    };
+    const load = async (batches: readonly number[][]): Promise<void> => {
+      for (const keys of batches)
+        await Promise.all([client, plain].map((to) => writeMixed(to, keys, rounds)));
+    };
+    await load(inBatches(keyCount).slice(0, 1));
+    await expectSame(otherValues);
+    await load(inBatches(keyCount).slice(1, 10));
+    expect(await tierFigure(client, "cold_bytes")).toBeGreaterThan(10e6);
+    await expectSame(
+      split(
+        "FT.CREATE hashes PREFIX 1 h: SCHEMA t TEXT n NUMERIC g TAG",
+        "FT.CREATE documents ON JSON PREFIX 1 j: SCHEMA $.n AS n NUMERIC $.v AS v VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2",
+      ),
+    );
+    await expectSame(queries);
+    await expectOnWebPort(ports.get(node.name)![1]!);
 
-  const progress = { row: 1, isMigrating: true };
-  const adding = vlot("shard", "add", node.address, ...added.addresses, "--no-pin").finally(
-    () => (progress.isMigrating = false),
-  );
-  for (; progress.isMigrating && progress.row < 20; progress.row += 2)
-    await expectSame(onSeveralKeys(progress.row));
-  await adding;
-  for (; progress.row < 30; progress.row += 2) await expectSame(onSeveralKeys(progress.row));
-  await expectSame(queries);
-  expect(await tierFigure(await added.nodes[0]!.connect(), "cold_bytes")).toBeGreaterThan(3e6);
-  const contents = await contentsOf(plain);
-  expect(await contentsOf(client)).toEqual(contents);
-  expect(new Set(await first.digests()).size).toBe(1);
-  const { output } = await runVlot(place, ["doctor", node.address], { VLOT_REQUIREPASS: password });
-  expect(output.match(/^Tier of /gm)).toHaveLength(4);
+    const progress = { row: 1, isMigrating: true };
+    const adding = vlot("shard", "add", node.address, ...added.addresses, "--no-pin").finally(
+      () => (progress.isMigrating = false),
+    );
+    for (; progress.isMigrating && progress.row < 20; progress.row += 2)
+      await expectSame(onSeveralKeys(progress.row));
+    await adding;
+    for (; progress.row < 30; progress.row += 2) await expectSame(onSeveralKeys(progress.row));
+    await expectSame(queries);
+    expect(await tierFigure(await added.nodes[0]!.connect(), "cold_bytes")).toBeGreaterThan(3e6);
+    const contents = await contentsOf(plain);
+    expect(await contentsOf(client)).toEqual(contents);
+    expect(new Set(await first.digests()).size).toBe(1);
+    const { output } = await runVlot(place, ["doctor", node.address], { VLOT_REQUIREPASS: password });
+    expect(output.match(/^Tier of /gm)).toHaveLength(4);
 
-  await Promise.all(
-    [...first.others(node), ...added.nodes].map((each) => each.kill().then(() => each.start())),
-  );
-  await until("both shards", async () => (await client.ask("DBSIZE")) === contents.length);
-  await expectSame(queries);
-  await until("the archive", async () =>
-    (await runVlot(place, ["doctor", node.address], { VLOT_REQUIREPASS: password })).output.includes(
-      "Archive: up to date",
-    ),
-  );
-  const restored = await foundedNode(place, "restored", ["restore", archive, ...tier, "--bind", "127.0.0.1"]);
-  expect(await restored.ask("DEBUG", "DIGEST")).toBe(await reference.ask("DEBUG", "DIGEST"));
-  await vlot("archive", "verify", archive, "--deep");
-  await vlot("shard", "remove", node.address, added.addresses[0]!);
-  expect(await contentsOf(client)).toEqual(contents);
-});
+    await Promise.all(
+      [...first.others(node), ...added.nodes].map((each) => each.kill().then(() => each.start())),
+    );
+    await until("both shards", async () => (await client.ask("DBSIZE")) === contents.length);
+    await expectSame(queries);
+    await until("the archive", async () =>
+      (await runVlot(place, ["doctor", node.address], { VLOT_REQUIREPASS: password })).output.includes(
+        "Archive: up to date",
+      ),
+    );
+    const restored = await foundedNode(place, "restored", [
+      "restore",
+      archive,
+      ...tier,
+      "--bind",
+      "127.0.0.1",
+    ]);
+    expect(await restored.ask("DEBUG", "DIGEST")).toBe(await reference.ask("DEBUG", "DIGEST"));
+    await vlot("archive", "verify", archive, "--deep");
+    await vlot("shard", "remove", node.address, added.addresses[0]!);
+    expect(await contentsOf(client)).toEqual(contents);
+  },
+);
 
 /** Redis has no JSON. */
 const redisKeys = inBatches(keyCount).map((keys) => keys.filter((at) => at % 10 !== 5));

@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { errors } from "../../../src/resp/errors.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { long, sized } from "../../support/long-tests.ts";
+import { longest, sized } from "../../support/long-tests.ts";
 import { canLimitMemory, limitMemory } from "../../support/memory-cgroup.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -30,7 +30,7 @@ async function fill(client, from, to = Infinity) {
 }
 
 if (canLimitMemory())
-  long(scenario)(
+  longest(scenario)(
     "writes get OOM before a node runs out of memory, and work again after deletions",
     async (place) => {
       const flags = ["--standalone", "yes", "--election-timeout", "4000"];

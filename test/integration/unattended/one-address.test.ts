@@ -5,7 +5,7 @@ import { ExactCounters } from "../../support/exact-counters.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { startGateway } from "../../support/gateway-process.ts";
 import { LoadBalancer } from "../../support/load-balancer.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
@@ -75,7 +75,7 @@ async function untilOneCluster(nodes) {
   return voters;
 }
 
-long(scenario)("all machines are replaced twice, and a gateway's clients get no error", async (place) => {
+longest(scenario)("all machines are replaced twice, and a gateway's clients get no error", async (place) => {
   const group = new Group(place, replacing);
   const voters = await group.startMany(3);
   await untilVoters(voters);

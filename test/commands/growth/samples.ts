@@ -295,6 +295,7 @@ export const samples = {
   "changefeed stream": "feed",
   "master-name": "mymaster",
   metric: "key-count",
+  "hotkeys|start count": "1",
 };
 
 /** By command, or by `command option`: the optional arguments without which it is refused. */
@@ -319,6 +320,7 @@ export const needed = {
   "command|getkeys": ["arg"],
   "command|getkeysandflags": ["arg"],
   "client|tracking prefix": ["bcast"],
+  "hotkeys|start": ["cpu"],
 };
 
 const dump = { calls: () => [["DUMP", "key"]], pick: (reply) => reply };

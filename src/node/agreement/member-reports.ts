@@ -6,7 +6,7 @@ import type { ReportListener } from "../../peer/report-channel.ts";
 import type { Report, ReportQuestion } from "../../peer/report-codec.ts";
 import { type NodeId, noNode, type Term } from "../../raft/types.ts";
 import { ConfirmedAnswers } from "../membership/confirmed-answers.ts";
-import type { ClusterClock } from "./cluster-clock.ts";
+import { clockToleranceMs, type ClusterClock } from "./cluster-clock.ts";
 import { HistoryCheck, type HistoryCheckOptions } from "./history-check.ts";
 import { VoterPasswords } from "./voter-passwords.ts";
 
@@ -64,9 +64,7 @@ export class MemberReports implements ReportListener {
     for (const { id } of member.members) {
       if (id === member.id) continue;
       const isUrgent = member.transport.isContested(id) || this.history.isWaitingFor(id);
-      // A member that catches up does so without a change of this node's log.
-      const usualMs =
-        isIdle && this.history.securedIndexOf(id) >= member.raft.commitIndex ? idleIntervalMs : intervalMs;
+      const usualMs = isIdle && this.#isInStep(id) ? idleIntervalMs : intervalMs;
       if (clock.monotonicMs() - (this.#askedMs.get(id) ?? -Infinity) >= (isUrgent ? repeatMs : usualMs))
         this.ask(id);
     }
@@ -81,6 +79,14 @@ export class MemberReports implements ReportListener {
     const hasChanged = index !== activity.index || leaderId !== activity.leaderId || leaderId === noNode;
     if (hasChanged || clock.isSkewed) Object.assign(activity, { index, leaderId, atMs: nowMs });
     return nowMs - activity.atMs >= idleAfterMs;
+  }
+
+  /** A member catches up, or has its clock corrected, without a change of this node's log. Two old readings of wrong clocks would be a majority. */
+  #isInStep(id: NodeId): boolean {
+    const { clock, member } = this.#options;
+    const ownOffsetMs = clock.machine.wallMs() - clock.monotonicMs();
+    const skewMs = (this.#readings.get(id)?.offsetMs ?? ownOffsetMs) - ownOffsetMs;
+    return Math.abs(skewMs) <= clockToleranceMs && this.history.securedIndexOf(id) >= member.raft.commitIndex;
   }
 
   /** Role, leader or confirmed round may have changed. */

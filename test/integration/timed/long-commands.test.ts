@@ -99,7 +99,7 @@ longest(scenario)("doctor on a follower names the script that the leader is busy
   const cluster = await Cluster.form(place, 3, { flags });
   const leader = await cluster.leader();
   const [follower] = cluster.others(leader);
-  (await place.connect(leader.port)).ask(...(await longScript(leader, "key", 25_000))).catch(() => undefined);
+  (await place.connect(leader.port)).ask("EVAL_RO", script, "1", "key", "100000").catch(() => undefined);
   await until("the leader to be busy", () => follower.field("leader_busy"));
   const { output } = await runVlot(place, ["doctor", follower.address], withToken);
   expect(output).toStartWith("2 of 3 nodes answer, the leader is busy.");

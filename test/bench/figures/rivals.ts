@@ -83,7 +83,6 @@ const etcdRetryMs = 50;
 
 /** Three members with their defaults. The client speaks gRPC to the leader. */
 export async function startEtcd(site, executable) {
-  const urlOf = (port) => `http://127.0.0.1:${port}`;
   const members = [0, 1, 2].map((at) => ({ name: `etcd${at}`, ports: freePorts(2), child: null }));
   const peerUrlOf = ({ ports }) => urlOf(site.distantPortOf({ port: ports[1] }));
   const launch = (member) => {
@@ -134,6 +133,7 @@ export async function startEtcd(site, executable) {
   };
 }
 
+const urlOf = (port) => `http://127.0.0.1:${port}`;
 const yes = () => true;
 const no = () => false;
 

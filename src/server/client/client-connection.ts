@@ -64,6 +64,7 @@ export class ClientConnection implements WindowedInput {
   readonly #queue: CommandQueue;
   /** Null on a node. */
   readonly #timer: ReplyTimer | null;
+  #resumedAtMs = -Infinity;
   #processing = false;
   /** Input is left that could not be used yet. */
   #inputWaits = false;
@@ -295,7 +296,9 @@ export class ClientConnection implements WindowedInput {
     const isOpen = this.#host.inputWindow.update(this);
     if (this.#isSocketGone) return;
     const mayPause = !this.client.wait.isForOthers;
+    const wasPaused = this.#hold.isPaused;
     this.#hold.update(this.#inputWaits && mayPause, this.#parser.bufferedBytes, !isOpen && mayPause);
+    if (wasPaused && !this.#hold.isPaused) this.#resumedAtMs = this.#host.clock.monotonicMs();
   }
 
   get arrivedBytes(): number {
@@ -532,7 +535,8 @@ export class ClientConnection implements WindowedInput {
     const { lastActiveAtMs, wait } = this.client;
     if (lastActiveAtMs >= sinceMs) return false;
     if (this.#out.isBackedUp || wait.isForOthers) return true;
-    return this.#out.sizeBytes === 0 && !this.#hold.isPaused && !this.isWaiting;
+    const wasHeld = this.#hold.isPaused || this.#resumedAtMs >= sinceMs;
+    return this.#out.sizeBytes === 0 && !wasHeld && !this.isWaiting;
   }
 
   get isClosing(): boolean {

@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
-import { expectKeys, untilField, untilServes, WitnessSite, writeKeys } from "../../support/witness-site.ts";
+import { expectKeys, untilField, WitnessSite, writeKeys } from "../../support/witness-site.ts";
 
 const flags = ["--election-timeout", "500", "--leader-wait-timeout", "100"];
 
@@ -19,8 +19,11 @@ scenario("the cluster waits for the node with the writes that the witness has dr
     expect(await node.ask("GET", "key:0")).toStartWith(`-CLUSTERDOWN No raft leader: ${awaited}`);
   }
   await lost.start();
-  const { leader } = await site.whole();
-  await untilServes(leader);
+  // On a busy machine, the node that has come back may hand over to the other one.
+  const leader = await until("a leader that serves", async () => {
+    const { leader: found } = await site.whole();
+    return (await found.ask("DBSIZE")) === keys.count ? found : null;
+  });
   await expectKeys(leader, keys);
   for (const node of site.nodes) await untilField(node, "awaited_nodes", "");
 });

@@ -30,7 +30,7 @@ export interface KeyspaceObserver extends ChangeSubscriber {
   readonly details?: DetailObserver | null;
 }
 
-/** What only keyspace notifications tell of a change (observed-details.ts). */
+/** The details of a change that only keyspace notifications report (observed-details.ts). */
 export interface DetailObserver {
   /** The next change replaces the whole value of its key. */
   overwriteBegins(hasOtherType: boolean): void;

@@ -43,7 +43,7 @@ const pieceBytes = 1024 * 1024;
 /** Such a text is mostly a stored value, and then takes no memory. It is charged enough to have the memory measured. */
 const textChargeBytesMax = 8 * pieceBytes;
 
-/** A handler goes on after its reply has become too large. */
+/** A handler continues, and allocates, after its reply has exceeded the limit. */
 const garbagePerDroppedByte = 4;
 /** The most that `takeAll` can return: the size of the largest buffer. */
 const takenBytesMax = 2 ** 32 - 1;

@@ -146,6 +146,11 @@ export class ProxyTarget {
     return this.#sessions.get(session)?.count ?? 0;
   }
 
+  /** The replies that wait for all links. O(links). */
+  get unsentBytes(): number {
+    return this.#sessions.keys().reduce((bytes, { sender }) => bytes + sender.queuedBytes, 0);
+  }
+
   /** As `ProxySender.sayBusy`, on all links that have carried commands. */
   sayBusy(): void {
     for (const { sender } of this.#sessions.keys()) sender.sayBusy();

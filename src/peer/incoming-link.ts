@@ -21,7 +21,10 @@ export interface ProxySession {
   readonly open: boolean;
   /** The other end is a gateway, or belongs to another shard. */
   readonly isOfOtherShard: boolean;
-  readonly sender: Pick<ProxySender, "breakLink" | "drop" | "isFullFor" | "response" | "rules" | "sayBusy">;
+  readonly sender: Pick<
+    ProxySender,
+    "breakLink" | "drop" | "isFullFor" | "queuedBytes" | "response" | "rules" | "sayBusy"
+  >;
 }
 
 export interface IncomingOwner {

@@ -111,6 +111,11 @@ export class ProxySender {
     return this.#receiver?.isReceiving(clientId) === true;
   }
 
+  /** What waits for all clients. */
+  get queuedBytes(): number {
+    return (this.#parts ?? this.#link).queuedBytes;
+  }
+
   /** The bytes that an item for the client would wait behind. */
   queuedBytesOf(clientId: number): number {
     return this.#parts?.queuedBytesOf(clientId) ?? this.#link.queuedBytes;

@@ -3,9 +3,9 @@
 import { humanBytes } from "../base/numbers/human-bytes.ts";
 
 export const workErrors = {
-  // Manual: A read whose node dies is sent to one more node. If that is lost too, the read may be the cause, and is not tried on a third.
+  // Manual: A read whose leader dies or is replaced is sent to one more leader. If that is lost too, the read may be the cause, and is not tried again.
   readGivenUp:
-    "ERR Two nodes were lost while they had this read, so it is not sent to another. See their logs",
+    "ERR Two leaders were lost or replaced during this read, so it is not sent again. See their logs",
   tooMuchWork:
     "ERR This command, or its transaction, would keep all nodes busy for minutes, and was not run. Split the work, or raise the limit with CONFIG SET script-max-steps",
   replyTooLarge:

@@ -211,7 +211,7 @@ describe("ProxyOrigin", () => {
       if (node === leader)
         expect(origin.client.events.filter((event) => event.endsWith("taken back"))).toHaveLength(3);
     }
-    const givenUp = expect.stringContaining("-ERR Two nodes were lost");
+    const givenUp = expect.stringContaining("-ERR Two leaders were lost");
     expect(origin.client.events).toEqual([givenUp, givenUp, "GET b taken back"]);
   });
 
@@ -222,7 +222,7 @@ describe("ProxyOrigin", () => {
       origin.submit("LRANGE l 0 -1");
       origin.proxy.outcomes.linkLost(leader);
     }
-    const givenUp = expect.stringContaining("-ERR Two nodes were lost");
+    const givenUp = expect.stringContaining("-ERR Two leaders were lost");
     expect(origin.client.events).toEqual([...Array(3).fill("LRANGE l 0 -1 taken back"), givenUp]);
   });
 

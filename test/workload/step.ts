@@ -24,7 +24,7 @@ export interface OpenStep {
  * and across shards, a script gets the error of maxmemory for a nearly full disk.
  */
 const refusals =
-  /^(MOVED|TRYAGAIN|CLUSTERDOWN|NOCLUSTER|LOADING|THROTTLED|MISCONF|EXECABORT|NOSCRIPT|NOGROUP) |^ERR '\S+' needs feature level|^ERR this node is a witness|^ERR Two nodes were lost|^OOM command not allowed when used memory/;
+  /^(MOVED|TRYAGAIN|CLUSTERDOWN|NOCLUSTER|LOADING|THROTTLED|MISCONF|EXECABORT|NOSCRIPT|NOGROUP) |^ERR '\S+' needs feature level|^ERR this node is a witness|^ERR Two leaders were lost|^OOM command not allowed when used memory/;
 
 export type Verdict = "answered" | "refused" | "unknown";
 

@@ -14,7 +14,10 @@ export interface GrowthLimitOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly config: Config;
   readonly logger: Logger;
-  readonly member: Pick<ClusterMember, "disposition" | "memory" | "raft" | "replica" | "rules" | "space">;
+  readonly member: Pick<
+    ClusterMember,
+    "disposition" | "memory" | "proxyTarget" | "raft" | "replica" | "rules" | "space"
+  >;
 }
 
 /** What the data use up. */
@@ -27,6 +30,8 @@ export interface Resource {
   readonly writeFactor: number;
   /** By so many margins a majority must have more space than a leader that transfers leadership. */
   readonly transferMargins: number;
+  /** What the leader's work takes for the moment. It would take as much on the next leader, so it is no reason for a transfer. */
+  temporaryBytes(): number;
   /** By how much the data may grow on a majority. */
   majorityBytes(ownBytes: number): number;
   /** Whether followers report it at the cluster's feature level. */
@@ -49,6 +54,7 @@ export function diskOf({ member }: GrowthLimitOptions): Resource {
     space: member.space,
     writeFactor: 1,
     transferMargins: 1,
+    temporaryBytes: () => 0,
     majorityBytes: (ownBytes) => member.raft.space.majorityGrowthBytes(ownBytes, lagBytes),
     isReported: () => member.rules.reportsDiskSpace,
   };
@@ -64,6 +70,7 @@ export function memoryOf({ config, member }: GrowthLimitOptions): Resource {
     writeFactor: 3,
     // Processes with the same data differ by up to a margin.
     transferMargins: 2,
+    temporaryBytes: () => Math.max(member.memory.recentGrowthBytes, member.proxyTarget.unsentBytes),
     majorityBytes: (ownBytes) =>
       isOn() && isReported() ? member.raft.space.majorityMemoryBytes(ownBytes) : ownBytes,
     isReported,
@@ -127,8 +134,9 @@ export class GrowthLimit {
     if (!wasReached) this.#admittedIndex = raft.lastIndex + replica.pendingBatches;
     if (this.isReached && (!wasReached || appliedIndex <= this.#admittedIndex))
       this.#admittedBytes = keyspace.dataBytes;
-    if (space.isShort && majorityBytes > ownBytes + space.marginBytes * this.#resource.transferMargins)
-      this.#transfer();
+    if (!space.isShort) return;
+    const gainedBytes = majorityBytes - ownBytes - space.marginBytes * this.#resource.transferMargins;
+    if (gainedBytes > 0 && gainedBytes > this.#resource.temporaryBytes()) this.#transfer();
   }
 
   #transfer(): void {

@@ -123,6 +123,9 @@ for (const [name, layout] of Object.entries(layouts)) {
       const reply = await site.client.ask("LRANGE", "events", "0", "-1");
       if (!isOom(reply)) expect(reply.length).toBe(1024 * listMegabytes);
       expect(await site.client.ask("LLEN", "events")).toBe(1024 * listMegabytes);
+      const isAccepted = async () => (await site.client.ask("SET", "after", "v")) === "OK";
+      await until("the memory of the reply is free again", isAccepted, { stallMs: 10_000 });
+      expect(await site.cluster.leader()).toBe(site.leader);
     },
   );
 }

@@ -65,6 +65,12 @@ export class ClusterClient {
     return target;
   }
 
+  /** These are all known nodes from now on, in this order. There must be one. */
+  replaceNodes(addresses: readonly Address[]): void {
+    this.#nodes.length = 0;
+    for (const address of addresses) this.#learn(address);
+  }
+
   /** That known node is asked next. */
   prefer(address: Address): void {
     this.#nodes.unshift(...this.#take(address));

@@ -15,6 +15,7 @@ import {
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { askNodeWithin } from "../ask-node.ts";
+import { ClusterClient } from "../cluster-client.ts";
 import { isEncrypting } from "../encryption.ts";
 import { Retries } from "../retries.ts";
 
@@ -40,17 +41,14 @@ export interface LedShard extends ShardPlace {
 const answerMsMax = 15_000;
 const retryMs = 200;
 
-/** For one run of the subcommand. Each command has a connection of its own. */
+/** For one run of the subcommand. Each command has a connection of its own, because some block their connection for long. */
 export class ShardSession {
-  readonly #login: Credentials | null;
+  readonly #client: ClusterClient;
   readonly #timeoutMs: number;
-  /** Asked in this order for the list of shards. */
-  #known: readonly Address[];
 
   /** A step fails when the cluster has not let it succeed for `timeoutMs`. */
   constructor(start: Address, login: Credentials | null, timeoutMs: number) {
-    this.#known = [start];
-    this.#login = login;
+    this.#client = new ClusterClient(start, login);
     this.#timeoutMs = timeoutMs;
   }
 
@@ -61,7 +59,7 @@ export class ShardSession {
     alsoTransient?: RegExp,
     timeoutMs: number = answerMsMax,
   ): Promise<ReplyValue> {
-    const reply = await askNodeWithin(timeoutMs, address, this.#login, args);
+    const reply = await askNodeWithin(timeoutMs, address, this.#client.login, args);
     const node = formatAddress(address);
     if (reply.kind === "unreachable") throw new ShardError(`${node} does not answer: ${reply.reason}`, true);
     if (reply.kind !== "error") return reply;
@@ -93,24 +91,26 @@ export class ShardSession {
 
   /** The shards as any node knows them. */
   async places(): Promise<readonly ShardPlace[]> {
-    for (const address of this.#known.slice(0, -1)) {
+    const client = this.#client;
+    for (let left = client.nodeCount; left > 1; left--) {
+      const { address } = client;
       const places = await unlessFailed("transient", this.placesAt(address));
       if (places !== null) return places;
+      client.avoid(address);
     }
-    return this.placesAt(this.#known.at(-1)!);
+    return this.placesAt(client.address);
   }
 
   /** Throws a transient ShardError while a shard has no leader. */
   async shards(): Promise<readonly LedShard[]> {
     const places = await this.places();
-    const [start] = this.#known;
-    this.#known = [start!, ...places.flatMap(({ nodes }) => nodes)];
+    this.#client.replaceNodes([this.#client.address, ...places.flatMap(({ nodes }) => nodes)]);
     return Promise.all(places.map((place) => this.#led(place)));
   }
 
   /** No node of that shard is asked for the list of shards any more. */
   avoid(shards: readonly ShardPlace[], id: string): void {
-    this.#known = shards.filter((shard) => shard.id !== id).flatMap(({ nodes }) => nodes);
+    this.#client.replaceNodes(shards.filter((shard) => shard.id !== id).flatMap(({ nodes }) => nodes));
   }
 
   /** The shards as this node knows them. */

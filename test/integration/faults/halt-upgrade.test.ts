@@ -80,7 +80,8 @@ async function expectRecovered({ cluster, digest, gateway, vlot }, place) {
   expect(await client.ask("GET", "after")).toBe("1");
   expect(new Set(await cluster.digests()).size).toBe(1);
   expect(await leader.field("cluster_feature_level")).not.toBe("18");
-  expect(await vlot("doctor", leader.address)).toMatchObject({ status: 0 });
+  // The memory of a deleted result is free only after a collection of garbage.
+  await until("doctor finds nothing", async () => (await vlot("doctor", leader.address)).status === 0);
   expect(await client.ask("CONFIG", "SET", "maxmemory", "256mb")).toBe("OK");
   expect(await client.ask("ZADD", "scores", "-1", "late")).toBe(1);
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { posix } from "node:path";
 import { forbiddenImports, importCycles, importsOf, rooms } from "./rooms.ts";
 import { madeUp, sourceFiles } from "./source-text.ts";
 
@@ -20,6 +21,21 @@ test("no files import each other in a cycle at run time", () => {
   expect(importCycles(pair("import"))).toEqual(["src/base/a.ts → src/base/b.ts → src/base/a.ts"]);
   expect(importCycles(pair("import type"))).toEqual([]);
   expect(importCycles(pair("import type"), true)).toHaveLength(1);
+});
+
+test("every source file is imported, so that a new part of a member cannot lack its row", () => {
+  const files = sourceFiles("src");
+  const imported = new Set(
+    files.flatMap((file) => importsOf(file).map((path) => posix.join(posix.dirname(file.path), path))),
+  );
+  const programs = files
+    .map(({ path }) => path)
+    .filter((path) => !imported.has(path) && !path.endsWith(".d.ts"));
+  expect(programs.toSorted()).toEqual([
+    "src/heartbeat-worker.ts",
+    "src/main.ts",
+    "src/web/console/page/main.ts",
+  ]);
 });
 
 test("these modules have no cycles of types either", () => {

@@ -8,6 +8,7 @@ import { guaranteesLevel } from "../../src/base/version.ts";
 import { InProcessTarget } from "../differential/targets/in-process-target.ts";
 import { long, sized } from "../support/long-tests.ts";
 import { setCommandGarbageCollector } from "../../src/base/command-garbage.ts";
+import { HashValue } from "../../src/values/hash/hash-value.ts";
 import { formatJson } from "../../src/values/json/format.ts";
 import { parseJson } from "../../src/values/json/parse.ts";
 
@@ -157,4 +158,14 @@ test("formatted texts that a query keeps take no more memory than their length",
   const before = liveBytes();
   const texts = many(400, () => formatJson(json));
   expect(liveBytes() - before).toBeLessThan(2 * texts.length * texts[0].length);
+});
+
+test("a loop over the fields of a hash has its garbage collected, also if it writes none of them", () => {
+  const hash = new HashValue();
+  for (let at = 0; at < 40_000; at++) hash.set(`${at}`.padEnd(1000, "x"), "1");
+  let collectionCount = 0;
+  const previous = setCommandGarbageCollector(() => collectionCount++);
+  for (let at = hash.first(); at >= 0; at = hash.next(at)) hash.fieldAt(at);
+  setCommandGarbageCollector(previous);
+  expect(collectionCount).toBeGreaterThanOrEqual(2);
 });

@@ -10,6 +10,7 @@
 // A block is a page, whose `count` is its live bytes. A record that goes leaves dead bytes, and a block without live ones is freed. When
 // half of all is dead, the owner moves what is in sparse blocks, a few records with each change: `isSparse`, `isLeaving`, `copyOut`, `leave`.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import { assert } from "../../base/assert.ts";
 import {
   asString,
@@ -369,9 +370,12 @@ export class TextBlocks {
 
   #textIn(block: Buffer, at: number): string {
     const head = block[at]!;
-    if (head <= shortCharsMax) return block.latin1Slice(at + 1, at + 1 + head);
     if (head === longHead) return this.#long!.textOf(longAt(block, at));
-    return block.latin1Slice(at + 2, endOfText(block, at));
+    const from = at + (head <= shortCharsMax ? 1 : 2);
+    const to = endOfText(block, at);
+    // A loop over all elements would otherwise leave garbage of the value's size.
+    recordGarbage(to - from);
+    return block.latin1Slice(from, to);
   }
 
   #writeTo(output: TextOutput, block: Buffer, at: number): void {

@@ -90,6 +90,12 @@ export class MemoryBudget {
     return this.#creditBytes >= 0 || this.#takeMeasured(bytes);
   }
 
+  /** As `take`, for memory that will be allocated in any case. */
+  expect(bytes: number): void {
+    if (bytes < recordedBytesMin) this.record(bytes);
+    else this.take(bytes);
+  }
+
   /** For memory that has been allocated already. */
   record(bytes: number): void {
     this.#recordedBytes += bytes;

@@ -158,7 +158,7 @@ export class AllowanceMeter implements CommandMemory {
       );
     }
     this.#requiredBytes += bytes;
-    this.#memory.take(bytes);
+    this.#memory.expect(bytes);
   }
 
   /** To be called after each command, also within another one. Only while `isOn`. */

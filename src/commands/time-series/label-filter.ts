@@ -3,6 +3,7 @@
 import { depthOf, lookup, scannedByte } from "../../base/step-costs.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
+import { requireUnlessSmall } from "../../values/working-memory.ts";
 import { refuse, seriesErrors } from "./errors.ts";
 
 /** It holds if the series has a label of this name with one of the values, or with `isNegated` if it has none. */
@@ -12,6 +13,9 @@ export interface Condition {
   readonly values: ReadonlySet<string> | null;
   readonly isNegated: boolean;
 }
+
+/** In a set, and in the lists that are filtered and sorted. */
+const bytesPerCandidate = 100;
 
 /** In the order in which they are tried, each with the characters that separate the name from the value. */
 const operators: readonly (readonly [operator: string, separators: RegExp])[] = [
@@ -44,6 +48,7 @@ export function matchingKeys(
   });
   const { all, count, name } = counted.reduce((best, each) => (each.count < best.count ? each : best));
   budget.spend(count * (6 * lookup + 4 * depthOf(count)));
+  requireUnlessSmall(budget, count * bytesPerCandidate);
   const candidates = [...new Set(all.flatMap((value) => Array.from(index.keysWith(name, value))))];
   // The order of the candidates differs between nodes, so all their work is drawn at once.
   budget.spend(conditions.length * candidates.reduce((sum, key) => sum + 2 * index.labelCountOf(key), 0));

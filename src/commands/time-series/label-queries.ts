@@ -53,8 +53,8 @@ interface Shown {
 
 const stepsPerSeries = 200;
 const bytesPerSeries = 400;
-/** For the arrays of its rows, and its place in the reply's order. */
-const shownBytesPerSeries = 300;
+/** For the arrays of its rows, its place in the reply's order or in a group, and the gaps that its garbage leaves between them. */
+const shownBytesPerSeries = 750;
 const garbageBytesPerSeries = 3000;
 /** A series may have come from the tier. */
 const stepsPerLoad = 2000;

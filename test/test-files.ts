@@ -26,6 +26,8 @@ const commonScenarios = [
 
 /** The scenarios that take longest, the slowest first. They start first, so that a stage does not end with one file running and a core idle. */
 const slowScenarios = [
+  "memory-sweep/*",
+  "faults/small-machines",
   "cross-shard/{whole-scripts,differential}",
   "cluster/{platforms,released-results,release}",
   "data/tier",

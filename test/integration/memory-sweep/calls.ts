@@ -6,6 +6,9 @@ import { commands, probesOf } from "../../commands/growth/probes.ts";
 import { picked } from "../../commands/growth/samples.ts";
 import { sharedData } from "./data.ts";
 
+/** For commands that pick random elements, with repetitions. */
+export const hugeCount = "-1000000";
+
 /**
  * By kind of data. `key` has data, `new` is missing, and `other` is a small value of the same kind. `<n>` is the number of elements, and `<dump>`
  * the payload of `key`. A call with `<member>` or `<id>` is repeated for each element of the large value, and one with `<at>` for each small key.
@@ -19,12 +22,12 @@ const added = {
   hyperloglog: "PFDEBUG TODENSE key | PFMERGE new key other | PFCOUNT key other",
   list: `LTRIM key 1 1 | LPOS key none COUNT 0 | LREM key 0 none | LINSERT key BEFORE none v | SORT key BY nosort STORE new
     SORT key BY nosort GET # GET # | SORT key BY w* LIMIT 0 1`,
-  set: `SMOVE key new <member> | SPOP key <half> | SRANDMEMBER key <half> | SRANDMEMBER key -1000000 | SUNIONSTORE key key other
+  set: `SMOVE key new <member> | SPOP key <half> | SRANDMEMBER key <half> | SRANDMEMBER key ${hugeCount} | SUNIONSTORE key key other
     SUNION key other | SDIFFSTORE new key other other other other | SINTERSTORE new key other`,
   hash: `HEXPIRE key 9000 FIELDS 1 <member> | HGETEX key EX 9000 FIELDS 1 <member> | HRANDFIELD key <half> WITHVALUES
-    HRANDFIELD key -1000000 WITHVALUES`,
+    HRANDFIELD key ${hugeCount} WITHVALUES`,
   zset: `ZUNIONSTORE key 2 key other WEIGHTS -1 1 | ZUNION 2 key other WITHSCORES | ZINTERSTORE new 2 key other | ZDIFFSTORE new 3 key other other
-    ZDIFF 4 key key other other | ZRANDMEMBER key <half> WITHSCORES | ZRANDMEMBER key -1000000 | ZREMRANGEBYRANK key 1 -2`,
+    ZDIFF 4 key key other other | ZRANDMEMBER key <half> WITHSCORES | ZRANDMEMBER key ${hugeCount} | ZREMRANGEBYRANK key 1 -2`,
   stream: `XREADGROUP GROUP group reader STREAMS key > | XREADGROUP GROUP group <member> COUNT 1 STREAMS key > | XREAD STREAMS key 0
     XCLAIM key group reader 0 <id> FORCE JUSTID | XNACK key group FAIL IDS 1 <id> FORCE | XAUTOCLAIM key group <member> 0 0 COUNT 1
     XINFO STREAM key FULL COUNT 0 | XADD key * field value | XTRIM key MAXLEN 1`,

@@ -10,6 +10,7 @@ export const newKeyAt = (at) => `new:${at}`.padEnd(100, "x");
 export const isError = (reply) => reply.kind === "error";
 
 const ballast = "b".repeat(10_000);
+const nearLimitBytes = 8 * 2 ** 20;
 /** About what a full node holds: its machine's memory, less other programs, the margin and an empty process. */
 const capacityBytesOf = ({ megabytes, occupiedMegabytes }) =>
   ((6 / 7) * megabytes - occupiedMegabytes - 60) * 2 ** 20;
@@ -18,6 +19,8 @@ export class FilledCluster {
   /** The elements of the large value, or the small keys, that no write has touched are `[from, to)`. */
   from = 0;
   to = 0;
+  /** The nodes are fuller than `fill` has made them, until `restore`. */
+  hasApproachedLimit = false;
   readonly #options;
   readonly #data;
   readonly #cluster;
@@ -48,6 +51,7 @@ export class FilledCluster {
 
   async restore() {
     await this.#cluster.restore();
+    this.hasApproachedLimit = false;
     [this.from, this.to, this.#ballastCount] = this.#saved;
   }
 
@@ -77,11 +81,14 @@ export class FilledCluster {
     }
     while (share === 1 || (await this.dataBytes()) < bytes) {
       const isBallast = this.#isComplete || this.size >= sizeMax;
-      let commands;
-      if (isBallast) commands = range(50, () => ["SET", `ballast:${this.#ballastCount++}`, ballast]);
-      else if (isLarge) commands = [...grow(this.to), ...grow(this.to + stepSize)];
-      else commands = range(stepSize / 2, (at) => small(keyAt(this.to + at), this.to + at)).flat();
-      const error = (await this.send(commands)).find(isError)?.text;
+      let replies;
+      if (isBallast) replies = this.send(this.#moreBallast(50));
+      else if (isLarge) replies = this.send([...grow(this.to), ...grow(this.to + stepSize)]);
+      else
+        replies = this.#cluster.spread(range(stepSize / 2, (at) => small(keyAt(this.to + at), this.to + at)));
+      const errors = (await replies).filter(isError).map(({ text }) => text);
+      // After an OOM, the later commands of a key may find it missing.
+      const error = errors.find((text) => text.startsWith("OOM")) ?? errors[0];
       if (error === undefined && !isBallast) this.to += isLarge ? 2 * stepSize : stepSize / 2;
       if (error === undefined) continue;
       if (!isLarge && !isBallast) await this.#delete(this.to, this.to + stepSize / 2);
@@ -96,6 +103,20 @@ export class FilledCluster {
       if (isBallast || !isLarge || this.size === 0) throw new Error(`the data were refused: ${error}`);
       this.#isComplete = true;
     }
+  }
+
+  /** Adds strings until only a few megabytes are left for more data. */
+  async approachLimit() {
+    const leftBytes = async () =>
+      Number(/^raft_memory_left_bytes:(-?\d+)/m.exec(await this.#client.ask("INFO", "raft"))[1]);
+    while ((await leftBytes()) > nearLimitBytes) {
+      this.hasApproachedLimit = true;
+      if ((await this.send(this.#moreBallast(200))).some(isError)) return;
+    }
+  }
+
+  #moreBallast(count) {
+    return range(count, () => ["SET", `ballast:${this.#ballastCount++}`, ballast]);
   }
 
   /** Deletes the first `count` small keys, and what was made of them. */

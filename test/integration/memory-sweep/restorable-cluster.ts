@@ -2,14 +2,17 @@
 
 import { cpSync, realpathSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { range } from "../../commands/growth/stored.ts";
 import { smallCluster } from "../../support/small-cluster.ts";
+
+const connectionCount = 25;
 
 export class RestorableCluster {
   /** What `smallCluster` returns. */
   readonly site;
-  /** Of the gateway, and of a node. Both are closed when a node exits: they would wait for a new leader. */
-  client;
+  /** Of the leader, and of the gateway. All are closed when a node exits: they would wait for a new leader. */
   nodeClient;
+  #clients = [];
   readonly #images;
 
   private constructor(place, site) {
@@ -66,10 +69,17 @@ export class RestorableCluster {
     if (new Set(digests).size > 1) throw new Error(`the replicas differ: ${digests.join(", ")}`);
   }
 
+  /** Sends each list of commands to the gateway, on one of many connections. Near the limit, one connection has one write under way at a time. */
+  async spread(lists) {
+    const byClient = Map.groupBy(lists, (_, at) => this.#clients[at % connectionCount]);
+    return (await Promise.all(byClient.entries().map(([client, own]) => client.pipeline(own.flat())))).flat();
+  }
+
   async #connect() {
     const { cluster, gateway, nodes } = this.site;
-    const clients = [await gateway.connect(), await (await cluster.leader()).connect()];
-    [this.client, this.nodeClient] = clients;
+    this.#clients = await Promise.all(range(connectionCount, () => gateway.connect()));
+    this.nodeClient = await (await cluster.leader()).connect();
+    const clients = [...this.#clients, this.nodeClient];
     for (const node of nodes) for (const client of clients) void node.exited.then(() => client.close());
   }
 

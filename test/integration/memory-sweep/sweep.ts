@@ -3,7 +3,7 @@
 
 import { isForScripts } from "../../../src/engine/command.ts";
 import { range } from "../../commands/growth/stored.ts";
-import { callsOf, dataCommands } from "./calls.ts";
+import { callsOf, dataCommands, hugeCount } from "./calls.ts";
 import { idAt, memberAt, smallSize } from "./data.ts";
 import { FilledCluster, isError, keyAt, newKeyAt } from "./filled-cluster.ts";
 
@@ -18,6 +18,7 @@ const batchSize = 1000;
 const elementsMin = 20_000;
 /** A write is repeated over all keys if that could use up the memory, were its data to take so many times their counted size. */
 const uncountedFactor = 3;
+const savedGrowthFactor = 1.05;
 
 const isWrite = (name) => dataCommands.get(name).effects !== undefined;
 
@@ -64,9 +65,14 @@ export class Sweep {
   }
 
   async #fill() {
-    if (this.#isSpoiled) await this.#filled.restore();
+    const filled = this.#filled;
+    const wasSpoiled = this.#isSpoiled;
+    if (wasSpoiled) await filled.restore();
     this.#isSpoiled = false;
-    await this.#filled.fill(this.#share);
+    const { size } = filled;
+    await filled.fill(this.#share);
+    // New processes have memory for more data, which the next ones need not store again.
+    if (wasSpoiled && filled.size > savedGrowthFactor * size) await filled.save();
   }
 
   /** Restoring the data takes seconds, so a call that uses them up is the command's last, unless the next is one of calls.ts. */
@@ -109,7 +115,9 @@ export class Sweep {
     ]);
     // Later commands need the stream's group.
     const isUsedUp =
-      call.name === "xgroup|destroy" || Math.abs((await filled.valueBytes()) - bytes) > bytes / 20;
+      call.name === "xgroup|destroy" ||
+      filled.hasApproachedLimit ||
+      Math.abs((await filled.valueBytes()) - bytes) > bytes / 20;
     if (isUsedUp) await this.#spoil();
     return { ...outcome, isUsedUp };
   }
@@ -120,7 +128,9 @@ export class Sweep {
     const hasKeys =
       dataCommands.get(call.name).keySpecs.length > 0 && call.args.some((word) => /^(key|new)$/.test(word));
     const isEach = call.args.join(" ").includes("<at>");
-    const outcome = await this.#repeat(call, hasKeys || isEach ? filled.size : 1, mayFill);
+    // A negative count makes the reply as large for one small key as for a large value.
+    const isRepeated = (hasKeys || isEach) && !call.args.includes(hugeCount);
+    const outcome = await this.#repeat(call, isRepeated ? filled.size : 1, mayFill);
     if (!isWrite(call.name)) return { ...outcome, isUsedUp: false };
     const [exists] = await filled.send([
       ["EXISTS", keyAt(filled.to - 1)],
@@ -134,7 +144,7 @@ export class Sweep {
 
   /**
    * Returns whether the calls from now on could use up the memory, if they went on over all keys or elements as the first `count` did. From
-   * `measuredCountMin` calls on, the growth of the process counts too.
+   * `measuredCountMin` calls on, the growth of the process counts too. If they could, strings take most of the free memory, which is quicker.
    */
   async #growthCheck(measuredCountMin) {
     const filled = this.#filled;
@@ -145,7 +155,10 @@ export class Sweep {
       const countedBytes = ((await filled.dataBytes()) - dataBytes) * uncountedFactor;
       const measuredBytes = measuredCountMin === 0 ? 0 : cgroup.usedBytes - usedBytes;
       const grownBytes = Math.max(countedBytes, measuredBytes);
-      return count < measuredCountMin || (grownBytes / count) * filled.size > leftBytes;
+      if (count < measuredCountMin) return true;
+      if (!filled.hasApproachedLimit && (grownBytes / count) * filled.size <= leftBytes) return false;
+      await filled.approachLimit();
+      return true;
     };
   }
 
@@ -167,9 +180,8 @@ export class Sweep {
     const outcome = { count: 0, error: undefined, isAccepted: false };
     do {
       const length = Math.min(countMax - outcome.count, outcome.count === 0 ? firstBatchSize : batchSize);
-      const replies = await this.#cluster.client.pipeline(
-        range(length, (at) => argsAt(filled.from + outcome.count + at)),
-      );
+      const calls = range(length, (at) => argsAt(filled.from + outcome.count + at));
+      const replies = await this.#cluster.spread(outcome.count === 0 ? [calls] : calls.map((call) => [call]));
       outcome.count += length;
       outcome.error = replies.findLast(isError)?.text;
       if (replies.every(isError)) break;

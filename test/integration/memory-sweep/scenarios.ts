@@ -1,9 +1,8 @@
 // No data command gets a process of a small cluster killed. docs/internals/testing.md lists the variables that choose a part of the sweep.
 
 import { expect } from "bun:test";
-import { long, sized } from "../../support/long-tests.ts";
+import { sized } from "../../support/long-tests.ts";
 import { canLimitMemory } from "../../support/memory-cgroup.ts";
-import { scenario } from "../../support/scenario.ts";
 import { dataCommands, kindsOf } from "./calls.ts";
 import { data } from "./data.ts";
 import { RestorableCluster } from "./restorable-cluster.ts";
@@ -36,33 +35,37 @@ const chosen = [...dataCommands]
   .filter(([, { effects }]) => isChosen("ONLY", effects === undefined ? "reads" : "writes"))
   .map(([name]) => name);
 
-for (const [kind, { grow }] of canLimitMemory() ? Object.entries(data) : [])
-  for (const shape of grow === undefined ? ["small"] : ["large", "small"]) {
+/** Defines a scenario for each chosen kind of data. `shape` is "large" for one value, or "small" for many keys. */
+export function defineSweeps(define, shape) {
+  for (const [kind, { grow }] of canLimitMemory() ? Object.entries(data) : []) {
+    if (shape === "large" && grow === undefined) continue;
     const names = chosen.filter((name) => kindsOf(name).includes(kind));
     if (names.length === 0 || !isChosen("DATA", kind, shape, `${shape} ${kind}`)) continue;
-    long(scenario)(
-      `no command on ${shape} values of kind ${kind} runs a process out of memory`,
-      async (place) => {
-        const options = {
-          kind,
-          isLarge: shape === "large",
-          modes: setting("MODES").split(","),
-          hasAllOptions: setting("OPTIONS") === "all",
-          isTraced: setting("TRACE") !== undefined,
-          megabytes: Number(setting("MB")),
-          occupiedMegabytes: Number(setting("OCCUPIED_MB")),
-          machineCount: Number(setting("NODES")),
-          flags: [
-            "--log-segment-size",
-            "8mb",
-            "--election-timeout",
-            "2000",
-            ...(setting("FLAGS")?.split(" ") ?? []),
-          ],
-        };
-        const sweep = new Sweep(await RestorableCluster.start(place, options), options);
-        await sweep.run(names, setting("FILL").split(",").map(Number));
-        expect(sweep.offenders).toEqual([]);
-      },
-    );
+    define(`no command on ${shape} values of kind ${kind} runs a process out of memory`, async (place) => {
+      const options = optionsOf(kind, shape);
+      const sweep = new Sweep(await RestorableCluster.start(place, options), options);
+      await sweep.run(names, setting("FILL").split(",").map(Number));
+      expect(sweep.offenders).toEqual([]);
+    });
   }
+}
+
+function optionsOf(kind, shape) {
+  return {
+    kind,
+    isLarge: shape === "large",
+    modes: setting("MODES").split(","),
+    hasAllOptions: setting("OPTIONS") === "all",
+    isTraced: setting("TRACE") !== undefined,
+    megabytes: Number(setting("MB")),
+    occupiedMegabytes: Number(setting("OCCUPIED_MB")),
+    machineCount: Number(setting("NODES")),
+    flags: [
+      "--log-segment-size",
+      "8mb",
+      "--election-timeout",
+      "2000",
+      ...(setting("FLAGS")?.split(" ") ?? []),
+    ],
+  };
+}

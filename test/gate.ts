@@ -10,27 +10,28 @@ import {
   s3LeftOut,
 } from "./comparisons.ts";
 import { hardlyCompiling, lessCompiling, withinRunner } from "./runtime-settings.ts";
-import { check, inParallel, nodesFolder, removeNodesFolder, tests } from "./stage-commands.ts";
+import { check, inParallel, nodesFolder, removeNodesFolder, seedFlags, tests } from "./stage-commands.ts";
 import { runStages, type Stage } from "./stages.ts";
 import { upgradesLeftOut } from "./support/history.ts";
 import { sized } from "./support/long-tests.ts";
 
 import { testFiles } from "./test-files.ts";
 
-/** The simulator's runs. The simulated tests include a few histories, and CI runs more of each kind: proofs.ts. */
-const simulations = sized<Readonly<Record<string, readonly string[]>>>({
-  quick: {},
-  long: {
-    simulator: ["--seeds", "24"],
-    machines: ["--machines", "--seeds", "20"],
-    witnesses: ["--witnesses", "--seeds", "10"],
-    replacements: ["--replacements", "--seeds", "4"],
-    shards: ["--shards", "--seeds", "10"],
-    "cross-shard": ["--cross-shard", "--seeds", "30"],
-    gateways: ["--gateways", "--seeds", "12"],
-    "gateway-reads": ["--gateway-reads", "--seeds", "40"],
-    liveness: ["--liveness", "--seeds", "12"],
-  },
+/** The simulated tests include a few histories, and CI runs more of each kind: proofs.ts. */
+const seeds = seedFlags({
+  cluster: 24,
+  machines: 20,
+  witnesses: 10,
+  replacements: 4,
+  shards: 10,
+  crossShard: 30,
+  gateways: 12,
+  gatewayReads: 40,
+  liveness: 12,
+});
+const simulatorStages = sized<readonly Stage[]>({
+  quick: [],
+  long: [{ name: "simulator", run: () => check(["test/sim/simulate.ts", ...seeds], withinRunner) }],
 });
 
 const inMemory = { TMPDIR: nodesFolder };
@@ -75,10 +76,7 @@ const stages: readonly Stage[] = [
     name: "simulated",
     run: () => tests("simulated", [...testFiles.simulated, "--parallel", "--no-isolate"], withinRunner),
   },
-  ...Object.entries(simulations).map(([name, args]) => ({
-    name,
-    run: () => check(["test/sim/simulate.ts", ...args], withinRunner),
-  })),
+  ...simulatorStages,
   { name: "build", run: () => check(["build.ts"]) },
   ...scenarioStages,
   { name: "on disk", run: () => tests("on-disk", testFiles.timedOnDisk) },

@@ -2,26 +2,26 @@
 // runs it after `npm test`. Closes with one line: `N passed, N failed`.
 
 import { hardlyCompiling, lateCompiling, withinRunner } from "./runtime-settings.ts";
-import { check, inParallel, nodesFolder, removeNodesFolder, tests } from "./stage-commands.ts";
+import { check, inParallel, nodesFolder, removeNodesFolder, seedFlags, tests } from "./stage-commands.ts";
 import { runStages } from "./stages.ts";
 import { longMark } from "./support/long-tests.ts";
 import { testFiles, withLongTests } from "./test-files.ts";
 
-/** For each kind of history (sim/seed-worker.ts): how many seeds run, and the flags that choose it. */
-const runs = {
-  cluster: [60],
-  machines: [30, "--machines"],
-  witnesses: [12, "--witnesses"],
-  witnessMachines: [4, "--witnesses", "--machines"],
-  replacements: [4, "--replacements"],
-  shards: [30, "--shards"],
-  crossShard: [30, "--cross-shard"],
-  corruption: [18, "--corruption"],
-  gateways: [30, "--gateways"],
-  gatewayReads: [10, "--gateway-reads"],
-  liveness: [16, "--liveness"],
-  memberLiveness: [10, "--liveness", "--machines"],
-};
+/** How many seeds of each kind of history run (sim/history-kinds.ts). */
+const seeds = seedFlags({
+  cluster: 60,
+  machines: 30,
+  witnesses: 12,
+  witnessMachines: 4,
+  replacements: 4,
+  shards: 30,
+  crossShard: 30,
+  corruption: 18,
+  gateways: 30,
+  gatewayReads: 10,
+  liveness: 16,
+  memberLiveness: 10,
+});
 
 /** Those that one of the first seeds finds. `npm run sim -- --mutants` hunts all. */
 const plantedBugs = [
@@ -127,16 +127,13 @@ const hunt = () =>
     "--seeds",
     String(seedsPerBugMax),
     // If one of these fails, so does its own stage.
-    ...Object.entries(runs).flatMap(([kind, [count]]) => ["--passing", `${kind}=${count}`]),
+    ...seeds,
     ...plantedBugs.flatMap((name) => ["--only", name]),
   ]);
 
 const stages = [
   { name: "long unit", run: () => longTests("long-unit", inRunner.filter(isOptimizedLess), withinRunner) },
-  ...Object.entries(runs).map(([name, [count, ...flags]]) => ({
-    name,
-    run: () => simulate([...flags, "--seeds", String(count)]),
-  })),
+  { name: "simulator", run: () => simulate(seeds) },
   { name: "planted bugs", run: hunt },
   { name: "protections", run: () => check(["test/jepsen/prove.ts"], withinRunner) },
   { name: "build", run: () => check(["build.ts"]) },

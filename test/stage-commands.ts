@@ -34,6 +34,11 @@ export function inParallel(count: number): string[] {
   return [`--parallel=${count}`, "--no-isolate", `--timings=${path}`];
 }
 
+/** The flags with which the simulator runs so many seeds of each kind of history. */
+export function seedFlags(counts: Readonly<Record<string, number>>): string[] {
+  return Object.entries(counts).flatMap(([kind, count]) => ["--kind", `${kind}=${count}`]);
+}
+
 function roomInMemory(): boolean {
   const tmpfs = 0x01021994;
   const neededBytes = 4 * 2 ** 30;

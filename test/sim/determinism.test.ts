@@ -35,8 +35,7 @@ long(test)("another process runs the same history", async () => {
   const repeated = seeds.slice(0, sized({ quick: 1, long: seeds.length }));
   const results: SeedResult[] = [];
   await runSeeds({
-    from: 1,
-    count: repeated.length,
+    ranges: [{ histories: "cluster", from: 1, count: repeated.length }],
     jobs: 1,
     minutesMax: Infinity,
     traceLinesMax: 0,

@@ -3,12 +3,19 @@
 
 import { join } from "node:path";
 import { resultWithout, type SeedResult } from "./history.ts";
-import type { HistoryKind, SeedOrder } from "./seed-worker.ts";
+import type { HistoryKind } from "./history-kinds.ts";
+import type { SeedOrder } from "./seed-worker.ts";
 
-export interface PoolOptions {
+export interface SeedRange {
+  readonly histories: HistoryKind;
   readonly from: number;
   /** How many seeds; Infinity for as many as time allows. */
   readonly count: number;
+}
+
+export interface PoolOptions {
+  /** They run in this order and in the same processes, which then compile the code only once. */
+  readonly ranges: readonly SeedRange[];
   readonly jobs: number;
   /** When to begin no further seed; Infinity for never. */
   readonly minutesMax: number;
@@ -17,13 +24,13 @@ export interface PoolOptions {
   readonly traceLinesMax: number;
   /** As in SeedOrder. */
   readonly beyond?: boolean;
-  /** `cluster` without it. */
-  readonly histories?: HistoryKind;
   /** Further arguments of the runtime, before the script: `--preload` and a file. */
   readonly runtimeArguments?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
-  readonly done: (result: SeedResult) => void;
+  readonly done: (result: SeedResult, histories: HistoryKind) => void;
 }
+
+type Seed = Pick<SeedOrder, "histories" | "seed">;
 
 /** Longer than any history takes; one that does goes round in circles. */
 const seedLimitMs = 300_000;
@@ -38,12 +45,14 @@ export async function runSeeds(options: PoolOptions): Promise<void> {
 class SeedPool {
   readonly #options: PoolOptions;
   readonly #deadline: number;
-  #next: number;
+  readonly #seeds: Iterator<Seed, undefined>;
+  #next: Seed | undefined;
   #isOver = false;
 
   constructor(options: PoolOptions) {
     this.#options = options;
-    this.#next = options.from;
+    this.#seeds = seedsOf(options.ranges);
+    this.#next = this.#seeds.next().value;
     this.#deadline = performance.now() + options.minutesMax * 60_000;
   }
 
@@ -53,14 +62,13 @@ class SeedPool {
   }
 
   get #hasMore(): boolean {
-    const { from, count } = this.#options;
-    return !this.#isOver && this.#next < from + count && performance.now() < this.#deadline;
+    return !this.#isOver && this.#next !== undefined && performance.now() < this.#deadline;
   }
 
   /** Feeds one process until the seeds or the process are at their end. */
   #runProcess(): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    let seed: number | null = null;
+    let running: Seed | undefined;
     let timer: Timer | undefined;
     let hasStarted = false;
     const child = Bun.spawn([process.execPath, ...(this.#options.runtimeArguments ?? []), worker], {
@@ -70,15 +78,15 @@ class SeedPool {
       ipc: (message: "ready" | SeedResult) => {
         clearTimeout(timer);
         hasStarted = true;
-        seed = null;
-        if (message !== "ready") this.#done(message);
+        if (message !== "ready") this.#done(message, running!);
+        running = undefined;
         if (!this.#hasMore) return child.disconnect();
-        seed = this.#next++;
+        running = this.#next!;
+        this.#next = this.#seeds.next().value;
         const order: SeedOrder = {
-          seed,
+          ...running,
           linesMax: this.#options.traceLinesMax,
           beyond: this.#options.beyond ?? false,
-          histories: this.#options.histories ?? "cluster",
         };
         child.send(order);
         timer = setTimeout(() => child.kill("SIGKILL"), seedLimitMs);
@@ -87,16 +95,21 @@ class SeedPool {
         clearTimeout(timer);
         // As with a planted bug that does not compile: the next process would fare no better.
         if (!hasStarted) reject(new Error(`a process of the simulator did not start (${signal ?? status})`));
-        if (seed !== null)
-          this.#done(resultWithout(seed, `the process ended with ${signal ?? `status ${status}`}`));
+        const failure = `the process ended with ${signal ?? `status ${status}`}`;
+        if (running !== undefined) this.#done(resultWithout(running.seed, failure), running);
         resolve();
       },
     });
     return promise;
   }
 
-  #done(result: SeedResult): void {
+  #done(result: SeedResult, { histories }: Seed): void {
     if (result.failure !== null && this.#options.stopsAtFailure === true) this.#isOver = true;
-    this.#options.done(result);
+    this.#options.done(result, histories);
   }
+}
+
+function* seedsOf(ranges: readonly SeedRange[]): Generator<Seed, undefined> {
+  for (const { histories, from, count } of ranges)
+    for (let seed = from; seed < from + count; seed++) yield { histories, seed };
 }

@@ -4,9 +4,10 @@
 //   bun run sim -- --seeds 1000 --from 5001
 //   bun run sim -- --minutes 10            as many as fit
 //   bun run sim -- --seed 123              one, with the last events of its history as text
+//   bun run sim -- --kind cluster=60 --kind shards=30    so many seeds of several kinds (history-kinds.ts)
 //   bun run sim -- --mutants               plants known bugs, and tells which seed of up to --seeds finds each
 //   bun run sim -- --mutants --only count-learners
-//   bun run sim -- --mutants --passing cluster=60    does not check again that the seeds 1 to 60 of that kind pass without a bug
+//   bun run sim -- --mutants --kind cluster=60    does not check again that the seeds 1 to 60 of that kind pass without a bug
 //
 // `--shards` runs histories of several shards, between which slots move; `--cross-shard` the same with transactions over them.
 // `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year.
@@ -24,17 +25,10 @@ import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { agedCounters } from "./aged-cluster.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
-import { runMemberLivenessSeed } from "./lasting/member-history.ts";
-import { runLivenessSeed } from "./lasting/liveness-history.ts";
-import { runGatewaySeed } from "./gateways/gateway-history.ts";
-import { runGatewayReadSeed } from "./gateways/read-history.ts";
-import { runSeed, runWitnessSeed } from "./history.ts";
-import { runMachineSeed, runReplacementSeed, runWitnessMachineSeed } from "./machines/machine-history.ts";
-import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
+import { type HistoryKind, historyKinds } from "./history-kinds.ts";
 import { huntMutants, notePassing } from "./mutants/mutant-hunt.ts";
 import { runSeeds } from "./seed-pool.ts";
 import { describeSeed, SeedReport } from "./seed-report.ts";
-import { runCorruptionSeed } from "./corruption-history.ts";
 
 const usualSeeds = 1000;
 const usualLines = 150;
@@ -44,6 +38,7 @@ const seedsForAllKinds = 100;
 /** Traces printed; further failures are only listed. */
 const tracesMax = 3;
 
+const kindFlags = [...new Set(Object.values(historyKinds).flatMap(({ flags }) => flags ?? []))];
 const { values } = parseArgs({
   options: {
     seeds: { type: "string" },
@@ -53,41 +48,12 @@ const { values } = parseArgs({
     jobs: { type: "string" },
     lines: { type: "string" },
     beyond: { type: "boolean", default: false },
-    shards: { type: "boolean", default: false },
-    machines: { type: "boolean", default: false },
-    witnesses: { type: "boolean", default: false },
-    replacements: { type: "boolean", default: false },
-    "cross-shard": { type: "boolean", default: false },
-    corruption: { type: "boolean", default: false },
-    gateways: { type: "boolean", default: false },
-    "gateway-reads": { type: "boolean", default: false },
-    liveness: { type: "boolean", default: false },
+    ...Object.fromEntries(kindFlags.map((flag) => [flag, { type: "boolean" } as const])),
+    kind: { type: "string", multiple: true },
     mutants: { type: "boolean", default: false },
     only: { type: "string", multiple: true },
-    passing: { type: "string", multiple: true },
   },
 });
-const withWitness = values.machines ? "witnessMachines" : "witnesses";
-const withoutWitness = values.machines ? "machines" : values.corruption ? "corruption" : "cluster";
-const oneCluster = values.replacements ? "replacements" : values.witnesses ? withWitness : withoutWitness;
-const withoutGateways = values["cross-shard"] ? "crossShard" : values.shards ? "shards" : oneCluster;
-const lasting = values.machines ? "memberLiveness" : "liveness";
-const withGateways = values["gateway-reads"] ? "gatewayReads" : values.gateways ? "gateways" : null;
-const histories = values.liveness ? lasting : (withGateways ?? withoutGateways);
-const flags = {
-  cluster: "",
-  machines: " --machines",
-  witnesses: " --witnesses",
-  witnessMachines: " --witnesses --machines",
-  replacements: " --replacements",
-  corruption: " --corruption",
-  gateways: " --gateways",
-  gatewayReads: " --gateway-reads",
-  liveness: " --liveness",
-  memberLiveness: " --liveness --machines",
-  shards: " --shards",
-  crossShard: " --cross-shard",
-}[histories];
 const linesMax = numberOf("lines", values.lines) ?? usualLines;
 const seed = numberOf("seed", values.seed);
 const jobs = numberOf("jobs", values.jobs) ?? availableParallelism();
@@ -96,35 +62,20 @@ process.exit(seed === undefined ? await simulateMany() : await simulateOne(seed)
 
 function hunt(): Promise<number> {
   const seeds = numberOf("seeds", values.seeds) ?? usualSeeds;
-  for (const text of values.passing ?? []) {
-    const [kind = "", count = ""] = text.split("=");
-    notePassing(kind, numberOf("passing", count) ?? 0);
-  }
+  for (const { histories, count } of values.kind?.map(countedKindOf) ?? []) notePassing(histories, count);
   return huntMutants({ seeds, jobs, names: values.only ?? [], print: (line) => console.log(line) });
 }
 
 async function simulateOne(only: number): Promise<number> {
   const started = performance.now();
   const kinds = values.beyond ? [...faultKinds, ...kindsBeyondThePromise] : faultKinds;
-  const run = {
-    cluster: runSeed,
-    machines: runMachineSeed,
-    witnesses: runWitnessSeed,
-    witnessMachines: runWitnessMachineSeed,
-    replacements: runReplacementSeed,
-    corruption: runCorruptionSeed,
-    gateways: runGatewaySeed,
-    gatewayReads: runGatewayReadSeed,
-    liveness: runLivenessSeed,
-    memberLiveness: runMemberLivenessSeed,
-    shards: runShardedSeed,
-    crossShard: runCrossShardSeed,
-  }[histories];
+  const histories = flaggedKind();
+  const { run } = historyKinds[histories];
   const result = await run(only, { traceLinesMax: linesMax, kinds });
   const report = new SeedReport();
   report.add(result);
   if (result.failure === null) console.log(result.lines.join("\n"));
-  else console.log(describeSeed(result, flags));
+  else console.log(describeSeed(result, flagsText(histories)));
   console.log(report.summary(performance.now() - started));
   console.log(`seed ${only}: trace ${result.hash}, ${result.failure === null ? "passed" : "failed"}`);
   return result.failure === null ? 0 : 1;
@@ -132,30 +83,55 @@ async function simulateOne(only: number): Promise<number> {
 
 async function simulateMany(): Promise<number> {
   const started = performance.now();
-  const report = new SeedReport();
   let told = started;
   const minutesMax = numberOf("minutes", values.minutes) ?? Infinity;
+  const from = numberOf("from", values.from) ?? 1;
+  const count = numberOf("seeds", values.seeds) ?? (minutesMax === Infinity ? usualSeeds : Infinity);
+  const ranges = (values.kind?.map(countedKindOf) ?? [{ histories: flaggedKind(), count }]).map((range) => ({
+    ...range,
+    from,
+  }));
+  /** The kinds that have begun, and whose report is not printed yet. */
+  const open = new Map<HistoryKind, { readonly report: SeedReport; readonly sinceMs: number }>();
+  let isWell = true;
+  const close = (histories: HistoryKind): void => {
+    const { report, sinceMs } = open.get(histories)!;
+    open.delete(histories);
+    if (ranges.length > 1) console.log(`-- ${histories}`);
+    isWell = summarize(report, histories, performance.now() - sinceMs) && isWell;
+  };
+  let lastDoneMs = started;
   await runSeeds({
-    from: numberOf("from", values.from) ?? 1,
-    count: numberOf("seeds", values.seeds) ?? (minutesMax === Infinity ? usualSeeds : Infinity),
+    ranges,
     jobs,
     minutesMax,
     traceLinesMax: linesMax,
     beyond: values.beyond,
-    histories,
-    done: (result) => {
+    done: (result, histories) => {
+      const { report, sinceMs } = open.getOrInsertComputed(histories, () => ({
+        report: new SeedReport(),
+        sinceMs: lastDoneMs,
+      }));
       report.add(result);
       if (result.failure !== null) {
         const isShown = report.failures.length <= tracesMax;
-        console.log(describeSeed(isShown ? result : { ...result, lines: [] }, flags));
+        console.log(describeSeed(isShown ? result : { ...result, lines: [] }, flagsText(histories)));
       }
-      const now = performance.now();
-      if (now - told < progressEveryMs) return;
-      told = now;
-      console.log(report.progress(now - started));
+      lastDoneMs = performance.now();
+      if (report.seeds === ranges.find((range) => range.histories === histories)!.count)
+        return close(histories);
+      if (lastDoneMs - told < progressEveryMs) return;
+      told = lastDoneMs;
+      console.log(report.progress(lastDoneMs - sinceMs));
     },
   });
-  console.log(report.summary(performance.now() - started));
+  for (const histories of open.keys()) close(histories);
+  return isWell ? 0 : 1;
+}
+
+/** Prints the report, and returns whether the run has shown what it should. */
+function summarize(report: SeedReport, histories: HistoryKind, wallMs: number): boolean {
+  console.log(report.summary(wallMs));
   const { failures } = report;
   const missing =
     report.seeds < seedsForAllKinds || histories !== "cluster"
@@ -163,13 +139,37 @@ async function simulateMany(): Promise<number> {
       : report.missing([...faultKinds, ...agedCounters.map((name) => `crossed-${name}`)]);
   if (missing.length > 0) console.log(`never struck: ${missing.join(", ")}`);
   if (failures.length > 0) console.log(`failed: ${failures.sort((one, other) => one - other).join(", ")}`);
-  return failures.length === 0 && missing.length === 0 ? 0 : 1;
+  return failures.length === 0 && missing.length === 0;
+}
+
+function flaggedKind(): HistoryKind {
+  const given = kindFlags.filter((flag) => flag in values);
+  const [name] =
+    Object.entries(historyKinds).find(
+      ([, { flags }]) => flags?.toSorted().join() === given.toSorted().join(),
+    ) ?? refuse(`no kind of history has all of --${given.join(", --")}`);
+  return name as HistoryKind;
+}
+
+/** From a text such as `cluster=60`. */
+function countedKindOf(text: string): { histories: HistoryKind; count: number } {
+  const [name = "", count = ""] = text.split("=");
+  if (!(name in historyKinds)) refuse(`there is no kind of history named '${name}'`);
+  return { histories: name as HistoryKind, count: numberOf("kind", count)! };
+}
+
+function flagsText(histories: HistoryKind): string {
+  return (historyKinds[histories].flags ?? []).map((flag) => ` --${flag}`).join("");
+}
+
+function refuse(problem: string): never {
+  console.error(problem);
+  process.exit(2);
 }
 
 function numberOf(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const value = Number(text);
   if (text.trim() !== "" && Number.isFinite(value) && value >= 0) return value;
-  console.error(`--${name} takes a number, not '${text}'`);
-  process.exit(2);
+  return refuse(`--${name} takes a number, not '${text}'`);
 }

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import type { SeedResult } from "../history.ts";
 import { runSeeds } from "../seed-pool.ts";
-import type { HistoryKind } from "../seed-worker.ts";
+import type { HistoryKind } from "../history-kinds.ts";
 import { mutants } from "./catalogue.ts";
 import { likelySeeds } from "./likely-seeds.ts";
 import type { Mutant } from "./mutant.ts";
@@ -85,12 +85,10 @@ async function huntAmong(mutant: Mutant, first: number, last: number, jobs: numb
     const failures: SeedResult[] = [];
     let next = from;
     await runSeeds({
-      from,
-      count: last + 1 - from,
+      ranges: [{ histories, from, count: last + 1 - from }],
       jobs,
       minutesMax: Infinity,
       stopsAtFailure: true,
-      histories,
       traceLinesMax: 0,
       ...planting(mutant),
       done: (result) => {
@@ -135,10 +133,8 @@ function failsAnyway(seed: number, histories: HistoryKind): Promise<boolean> {
 async function failsWithoutBug(seed: number, histories: HistoryKind): Promise<boolean> {
   let fails = false;
   await runSeeds({
-    from: seed,
-    count: 1,
+    ranges: [{ histories, from: seed, count: 1 }],
     jobs: 1,
-    histories,
     minutesMax: Infinity,
     traceLinesMax: 0,
     done: ({ failure }) => (fails = failure !== null),

@@ -2,7 +2,7 @@
 // changes them as they are loaded. A text that is not there exactly once is an error, so that a catalogue that has fallen
 // behind the sources is noticed at once.
 
-import type { HistoryKind } from "../seed-worker.ts";
+import type { HistoryKind } from "../history-kinds.ts";
 
 /** One replacement; `find` stands exactly once in `file`. */
 export interface Edit {

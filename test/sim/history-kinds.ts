@@ -1,0 +1,47 @@
+// The kinds of random histories: how one is run, and the flags of simulate.ts that choose it.
+
+import { messageOf } from "../../src/base/message-of.ts";
+import { runRandomMoves } from "../shard-state/random-moves.ts";
+import { runRandomMerges } from "../shard-state/random-merges.ts";
+import { resultWithout, runSeed, runWitnessSeed, type SeedResult } from "./history.ts";
+import { runMachineSeed, runReplacementSeed, runWitnessMachineSeed } from "./machines/machine-history.ts";
+import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
+import { runMemberLivenessSeed } from "./lasting/member-history.ts";
+import { runLivenessSeed } from "./lasting/liveness-history.ts";
+import { runGatewaySeed } from "./gateways/gateway-history.ts";
+import { runGatewayReadSeed } from "./gateways/read-history.ts";
+import { runCorruptionSeed } from "./corruption-history.ts";
+
+interface Kind {
+  readonly run: (...args: Parameters<typeof runSeed>) => SeedResult | Promise<SeedResult>;
+  /** Null for the histories of bare logs, in test/shard-state. They only serve the hunt for planted bugs. */
+  readonly flags: readonly string[] | null;
+}
+
+export const historyKinds = {
+  cluster: { run: runSeed, flags: [] },
+  machines: { run: runMachineSeed, flags: ["machines"] },
+  witnesses: { run: runWitnessSeed, flags: ["witnesses"] },
+  witnessMachines: { run: runWitnessMachineSeed, flags: ["witnesses", "machines"] },
+  replacements: { run: runReplacementSeed, flags: ["replacements"] },
+  shards: { run: runShardedSeed, flags: ["shards"] },
+  crossShard: { run: runCrossShardSeed, flags: ["cross-shard"] },
+  corruption: { run: runCorruptionSeed, flags: ["corruption"] },
+  gateways: { run: runGatewaySeed, flags: ["gateways"] },
+  gatewayReads: { run: runGatewayReadSeed, flags: ["gateway-reads"] },
+  liveness: { run: runLivenessSeed, flags: ["liveness"] },
+  memberLiveness: { run: runMemberLivenessSeed, flags: ["liveness", "machines"] },
+  logs: { run: (seed) => runBare(seed, runRandomMoves), flags: null },
+  shardedClusters: { run: (seed) => runBare(seed, runRandomMerges), flags: null },
+} satisfies Record<string, Kind>;
+
+export type HistoryKind = keyof typeof historyKinds;
+
+function runBare(seed: number, history: (seed: number) => unknown): SeedResult {
+  try {
+    history(seed);
+    return resultWithout(seed, null);
+  } catch (error) {
+    return resultWithout(seed, messageOf(error));
+  }
+}

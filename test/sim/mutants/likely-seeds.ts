@@ -40,7 +40,7 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   "gateway-keeps-small-packet-link": 6,
   "gateway-resends-unasked": 2,
   "go-on-after-failed-sync": 9,
-  "growth-until-full": 53,
+  "growth-until-full": 118,
   "hand-over-to-slow-disks": 10,
   "history-not-compared": 25,
   "ignore-followers-space": 9,

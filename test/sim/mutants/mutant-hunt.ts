@@ -112,18 +112,21 @@ async function huntByScript(mutant: Mutant, seeds: number): Promise<Catch> {
   const { name, isAboutLeases } = mutant;
   const { runtimeArguments, environment } = planting(mutant);
   const started = performance.now();
+  const all = Array.from({ length: seeds }, (_, at) => at + 1);
+  const order = [...new Set([likelySeeds[name] ?? 1, ...all])];
   const command = [
     process.execPath,
     ...runtimeArguments,
     join(import.meta.dir, isAboutLeases === true ? "lease-hunt.ts" : "takeover-hunt.ts"),
-    String(seeds),
+    ...order.map(String),
   ];
   const child = Bun.spawn(command, { env: { ...process.env, ...environment } });
   const [stdout, exitCode] = await Promise.all([child.stdout.text(), child.exited]);
   if (exitCode !== 0) throw new Error(`the hunt for ${name} ended with status ${exitCode}`);
   const [, seed, failure = ""] = /^(\d+) (.*)/.exec(stdout) ?? [];
   const found = seed === undefined ? null : { seed: Number(seed), failure };
-  return { found, seedsRun: found?.seed ?? seeds, seconds: (performance.now() - started) / 1000 };
+  const seedsRun = found === null ? order.length : order.indexOf(found.seed) + 1;
+  return { found, seedsRun, seconds: (performance.now() - started) / 1000 };
 }
 
 function failsAnyway(seed: number, histories: HistoryKind): Promise<boolean> {

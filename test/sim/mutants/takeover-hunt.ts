@@ -3,7 +3,7 @@
 import { messageOf } from "../../../src/base/message-of.ts";
 import { runTakeoverSeed } from "../shards/takeover-history.ts";
 
-for (let seed = 1; seed <= Number(process.argv[2]); seed++) {
+for (const seed of process.argv.slice(2).map(Number)) {
   try {
     await runTakeoverSeed(seed);
   } catch (error) {

@@ -25,7 +25,7 @@ const seeds = seedFlags({
   replacements: 4,
   shards: 10,
   crossShard: 30,
-  gateways: 12,
+  gateways: 30,
   gatewayReads: 40,
   liveness: 12,
 });

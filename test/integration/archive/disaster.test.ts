@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { longest, long } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { minioPath, S3Server } from "../../support/s3-server.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -145,7 +145,7 @@ async function disaster(place, sizes) {
     expect(nodes.map(({ log }) => log).join("")).not.toContain(secret);
 }
 
-long(scenario)(`three nodes are restored to any time from their archive (SEED=${seed})`, (place) =>
+longest(scenario)(`three nodes are restored to any time from their archive (SEED=${seed})`, (place) =>
   disaster(place, [3]),
 );
 

@@ -6,7 +6,7 @@ import { firstDifference } from "../../differential/interleaved/interleaving.ts"
 import { Schedule } from "../../differential/interleaved/schedule.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { long, sized } from "../../support/long-tests.ts";
+import { long, longest, sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 
@@ -31,7 +31,7 @@ withRedis(
       await compare(followers, { fault: () => leader.kill() });
     });
 
-    long(scenario)("on three shards, and while their slots migrate", async (place) => {
+    longest(scenario)("on three shards, and while their slots migrate", async (place) => {
       const shards = await StandaloneShards.form(place, [1, 2, 1], { password });
       await compare(shards.nodes);
       const stopMigrating = shards.keepMigrating();

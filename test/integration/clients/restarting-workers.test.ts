@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
 import { freePortRow } from "../../support/free-ports.ts";
-import { long, longest } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
@@ -31,36 +31,39 @@ async function haveEvenShares(nodes) {
   return true;
 }
 
-long(scenario)("workers that loop on BRPOP at every node lose no job in rolling restarts", async (place) => {
-  const flags = ["--standalone", "yes", "--shutdown-drain-timeout", "100"];
-  const { nodes } = await Cluster.form(place, 3, { flags });
-  const [acknowledged, taken] = [new Set(), []];
-  const state = { count: 0, isProducing: true, isWorking: true };
-  const push = () => (state.isProducing ? ["LPUSH", "jobs", String(++state.count)] : null);
-  const pop = () => (state.isWorking ? ["BRPOP", "jobs", "1"] : null);
-  const producers = nodes.map((node) =>
-    repeat(node, push, (reply, args) => typeof reply === "number" && acknowledged.add(args[2])),
-  );
-  const workers = [...nodes, ...nodes, ...nodes].map((node) =>
-    repeat(node, pop, (reply) => Array.isArray(reply) && taken.push(reply[1])),
-  );
-  for (const node of [...nodes, ...nodes]) {
-    const wanted = taken.length + 200;
-    await until("more jobs", () => (taken.length >= wanted ? true : null));
-    await node.stop();
-    await node.start();
-    await until("the node serves", async () =>
-      typeof (await node.ask("LLEN", "jobs")) === "number" ? true : null,
+longest(scenario)(
+  "workers that loop on BRPOP at every node lose no job in rolling restarts",
+  async (place) => {
+    const flags = ["--standalone", "yes", "--shutdown-drain-timeout", "100"];
+    const { nodes } = await Cluster.form(place, 3, { flags });
+    const [acknowledged, taken] = [new Set(), []];
+    const state = { count: 0, isProducing: true, isWorking: true };
+    const push = () => (state.isProducing ? ["LPUSH", "jobs", String(++state.count)] : null);
+    const pop = () => (state.isWorking ? ["BRPOP", "jobs", "1"] : null);
+    const producers = nodes.map((node) =>
+      repeat(node, push, (reply, args) => typeof reply === "number" && acknowledged.add(args[2])),
     );
-  }
-  state.isProducing = false;
-  await Promise.all(producers);
-  await until("an empty queue", async () => ((await nodes[0].ask("LLEN", "jobs")) === 0 ? true : null));
-  state.isWorking = false;
-  await Promise.all(workers);
-  expect([...acknowledged.difference(new Set(taken))]).toEqual([]);
-  expect(taken.length).toBe(new Set(taken).size);
-});
+    const workers = [...nodes, ...nodes, ...nodes].map((node) =>
+      repeat(node, pop, (reply) => Array.isArray(reply) && taken.push(reply[1])),
+    );
+    for (const node of [...nodes, ...nodes]) {
+      const wanted = taken.length + 200;
+      await until("more jobs", () => (taken.length >= wanted ? true : null));
+      await node.stop();
+      await node.start();
+      await until("the node serves", async () =>
+        typeof (await node.ask("LLEN", "jobs")) === "number" ? true : null,
+      );
+    }
+    state.isProducing = false;
+    await Promise.all(producers);
+    await until("an empty queue", async () => ((await nodes[0].ask("LLEN", "jobs")) === 0 ? true : null));
+    state.isWorking = false;
+    await Promise.all(workers);
+    expect([...acknowledged.difference(new Set(taken))]).toEqual([]);
+    expect(taken.length).toBe(new Set(taken).size);
+  },
+);
 
 longest(scenario)(
   "workers on several shards lose no job when all shards are restarted at once",

@@ -2,7 +2,7 @@
 
 import { expect } from "bun:test";
 import { Cluster, leaderAmong } from "../../support/cluster.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
@@ -66,7 +66,7 @@ const drain = `
   redis.call('DEL', KEYS[1])
   return #ids`;
 
-long(scenario)(
+longest(scenario)(
   "a script that goes on making calls runs to its end, also when its leader dies",
   async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "300"] });

@@ -2,10 +2,10 @@
 
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 
-long(scenario)("a query of four seconds ends at its limit, in the same term", async (place) => {
+longest(scenario)("a query of four seconds ends at its limit, in the same term", async (place) => {
   const leader = await (await Cluster.form(place, 3)).leader();
   const client = await leader.connect();
   await client.ask("FT.CREATE", "i", "SCHEMA", "t", "TEXT");

@@ -191,7 +191,7 @@ describe.skipIf(helmPath === null)("the chart", () => {
     await release.hasVoters(4);
   });
 
-  long(scenario)("two shards form by themselves, with TLS and the HTTP API, and scale", async (place) => {
+  longest(scenario)("two shards form by themselves, with TLS and the HTTP API, and scale", async (place) => {
     const tls = { enabled: true, authClients: true };
     const release = new Release(place, { replicas: 4, shards: 2, tls, http: { enabled: true } });
     const pods = release.start(0, 1, 2, 3);
@@ -213,7 +213,7 @@ describe.skipIf(helmPath === null)("the chart", () => {
 
   for (const shardsAtFirst of [1, 2]) {
     const title = `rolling updates remove and add a shard of a release that began with ${shardsAtFirst}`;
-    (shardsAtFirst === 1 ? long : longest)(scenario)(title, async (place) => {
+    longest(scenario)(title, async (place) => {
       const release = new Release(place, { shards: shardsAtFirst });
       const pods = release.start(0, 1, 2);
       if (shardsAtFirst === 1) {

@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { Cluster, leaderAmong } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
@@ -89,7 +89,7 @@ async function untilWaited(place: Place, node: VlotProcess): Promise<unknown> {
   return client.ask("DBSIZE");
 }
 
-long(scenario)("so does a follower, and one that is new", async (place) => {
+longest(scenario)("so does a follower, and one that is new", async (place) => {
   const cluster = await Cluster.form(place, 3);
   await fill(await cluster.leader());
   await cluster.settled();

@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { vlotExecutable } from "../../support/executable.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 
 const root = join(import.meta.dir, "..", "..", "..");
@@ -80,7 +80,7 @@ scenario("the package for Debian holds a service with its options", async (place
   expect(existsSync(join(files, "etc/vlot"))).toBe(false);
 });
 
-long(scenario)("the npm package has a command that builds what it needs, once", async (place) => {
+longest(scenario)("the npm package has a command that builds what it needs, once", async (place) => {
   await run(place, ["npm", "pack", "--pack-destination", place.folder], root);
   const [file = ""] = readdirSync(place.folder);
   const modules = join(place.folder, "node_modules");

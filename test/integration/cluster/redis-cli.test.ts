@@ -2,7 +2,7 @@
 
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { redisCli } from "../../support/redis-cli.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -12,7 +12,7 @@ const keyCount = 10;
 
 const nameOf = async (node: VlotProcess): Promise<string> => String(await node.ask("CLUSTER", "MYID"));
 
-long(scenario)(
+longest(scenario)(
   "redis-cli --cluster creates shards, adds and removes some, and finds nothing wrong",
   async (place) => {
     const { nodes, addresses } = await Cluster.start(place, 6);

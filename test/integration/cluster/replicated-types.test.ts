@@ -8,7 +8,7 @@ import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";
 import type { Args } from "../../differential/targets/target.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 import { until } from "../../support/until.ts";
@@ -28,7 +28,7 @@ function generatorsOf(seedOfAll: number): CommandGenerator[] {
     .filter(({ commandNames }) => commandNames.length > 1);
 }
 
-long(scenario)(`all types are the same on all nodes after kills (SEED=${seed})`, async (place) => {
+longest(scenario)(`all types are the same on all nodes after kills (SEED=${seed})`, async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--log-max-file-size", "200kb"] });
   const random = new SeededRandom(seed);
   const generators = generatorsOf(seed);

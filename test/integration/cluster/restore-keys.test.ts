@@ -8,7 +8,7 @@ import { shardFiles } from "../../../src/cli/backup/shard-backups.ts";
 import { Progress } from "../../../src/cli/progress.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { contentsOf, writeSamples } from "../../support/contents.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { type RunResult, runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -188,47 +188,50 @@ scenario("after a FLUSHALL, the keys come back with their indexes and their feed
   expect(await ask("XLEN changes")).toBe(5);
 });
 
-long(scenario)("keys are restored into two shards while slots migrate and a leader dies", async (place) => {
-  const [big, small] = await Promise.all([Cluster.form(place, 3), Cluster.form(place, 1, { prefix: "b" })]);
-  const [leader, follower, other] = [big.nodes[0]!, big.nodes[1]!, small.nodes[0]!];
-  const count = 1500;
-  const pairs = Array.from({ length: count }, (_, at) => [`k:${at}`, String(at).padEnd(400)]);
-  await leader.ask("MSET", ...pairs.flat());
-  const contents = await contentsOf(leader.port);
-  await leader.ask("CLUSTER", "MEET", "127.0.0.1", String(other.port));
-  const target = String(await other.ask("CLUSTER", "MYID"));
-  const migrate = (from: string, to: string): Promise<unknown> =>
-    leader.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", from, to, "NODE", target);
-  await migrate("0", "3999");
-  await until("the slots to be handed over", async () =>
-    String(await leader.ask("CLUSTER", "NODES")).includes(" 0-3999\n"),
-  );
-  expect((await runVlot(place, ["backup", other.address, "all"])).status).toBe(0);
-  const files = shardFiles(join(place.folder, "all"));
-  const flush = (): Promise<unknown> => Promise.all([leader.ask("FLUSHALL"), other.ask("FLUSHALL")]);
-  const complete = { status: 0, output: `Restored ${count} of ${count} keys matching *.\n`, errors: "" };
+longest(scenario)(
+  "keys are restored into two shards while slots migrate and a leader dies",
+  async (place) => {
+    const [big, small] = await Promise.all([Cluster.form(place, 3), Cluster.form(place, 1, { prefix: "b" })]);
+    const [leader, follower, other] = [big.nodes[0]!, big.nodes[1]!, small.nodes[0]!];
+    const count = 1500;
+    const pairs = Array.from({ length: count }, (_, at) => [`k:${at}`, String(at).padEnd(400)]);
+    await leader.ask("MSET", ...pairs.flat());
+    const contents = await contentsOf(leader.port);
+    await leader.ask("CLUSTER", "MEET", "127.0.0.1", String(other.port));
+    const target = String(await other.ask("CLUSTER", "MYID"));
+    const migrate = (from: string, to: string): Promise<unknown> =>
+      leader.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", from, to, "NODE", target);
+    await migrate("0", "3999");
+    await until("the slots to be handed over", async () =>
+      String(await leader.ask("CLUSTER", "NODES")).includes(" 0-3999\n"),
+    );
+    expect((await runVlot(place, ["backup", other.address, "all"])).status).toBe(0);
+    const files = shardFiles(join(place.folder, "all"));
+    const flush = (): Promise<unknown> => Promise.all([leader.ask("FLUSHALL"), other.ask("FLUSHALL")]);
+    const complete = { status: 0, output: `Restored ${count} of ${count} keys matching *.\n`, errors: "" };
 
-  await flush();
-  expect((await restore(files.slice(0, 1), follower, { dryRun: true })).output).toStartWith(
-    "The source is one shard of several",
-  );
-  for (const mode of ["standalone", "proxy", "auto", "redirect"]) {
-    expect(await follower.ask("CONFIG", "SET", "follower-mode", mode)).toBe("OK");
-    expect(await restore(files, follower)).toEqual(complete);
     await flush();
-  }
+    expect((await restore(files.slice(0, 1), follower, { dryRun: true })).output).toStartWith(
+      "The source is one shard of several",
+    );
+    for (const mode of ["standalone", "proxy", "auto", "redirect"]) {
+      expect(await follower.ask("CONFIG", "SET", "follower-mode", mode)).toBe("OK");
+      expect(await restore(files, follower)).toEqual(complete);
+      await flush();
+    }
 
-  const faults: Promise<unknown>[] = [];
-  const outcome = await restore(files, leader, {}, (fraction) => {
-    if (fraction > 0.1 && faults.length === 0) faults.push(migrate("4000", "7999"));
-    if (fraction > 0.6 && faults.length === 1) faults.push(faults[0]!.then(() => leader.kill()));
-  });
-  expect(outcome).toEqual(complete);
-  expect(leader.isRunning).toBe(false);
-  expect((await Promise.all(faults))[0]).toBe("OK");
-  await until("every key to be in one shard", async () => {
-    const { port } = await big.leader();
-    const now = await Promise.all([contentsOf(port), contentsOf(other.port)]);
-    return Bun.deepEquals(now.flat().sort(), contents);
-  });
-});
+    const faults: Promise<unknown>[] = [];
+    const outcome = await restore(files, leader, {}, (fraction) => {
+      if (fraction > 0.1 && faults.length === 0) faults.push(migrate("4000", "7999"));
+      if (fraction > 0.6 && faults.length === 1) faults.push(faults[0]!.then(() => leader.kill()));
+    });
+    expect(outcome).toEqual(complete);
+    expect(leader.isRunning).toBe(false);
+    expect((await Promise.all(faults))[0]).toBe("OK");
+    await until("every key to be in one shard", async () => {
+      const { port } = await big.leader();
+      const now = await Promise.all([contentsOf(port), contentsOf(other.port)]);
+      return Bun.deepEquals(now.flat().sort(), contents);
+    });
+  },
+);

@@ -1,7 +1,7 @@
 // What an error advises about pins is followed word by word, and the command then succeeds.
 
 import { expect } from "bun:test";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { until } from "../../support/until.ts";
@@ -25,7 +25,7 @@ long(scenario)("the proposed pin covers the declared key too", async (place) => 
   expect(await client.askAll([pin, call, ["GET", "tasks"]])).toEqual(["OK", 34e6, "1"]);
 });
 
-long(scenario)("a pin of too much data is accepted after the proposed migrations", async (place) => {
+longest(scenario)("a pin of too much data is accepted after the proposed migrations", async (place) => {
   const { call, client, pin, shards } = await refusedScript(place, 68e6);
   const advice = /leader of shard (\w+) for each of the slots ([\d ]+)$/;
   const [, shardId, slots] = advice.exec(await client.ask(...pin));

@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { JobQueue } from "../../applications/job-queue.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { long, sized } from "../../support/long-tests.ts";
+import { long, longest, sized } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
@@ -64,7 +64,7 @@ long(scenario)("a cluster grows and shrinks with one command each, while BullMQ 
   expect((await runVlot(place, remove.with(3, node.address))).errors).toContain("no other shard");
 });
 
-long(scenario)(
+longest(scenario)(
   "the first shard can be removed, also with a dead node and after an interruption",
   async (place) => {
     const first = await Cluster.form(place, 3, { flags, prefix: "a" });

@@ -12,7 +12,7 @@ import {
 } from "../../search/random-aggregations.ts";
 import { pick } from "../../search/random-writes.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { long, sized } from "../../support/long-tests.ts";
+import { long, longest, sized } from "../../support/long-tests.ts";
 import { pythonWithRedis, redisPy } from "../../support/redis-py.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
@@ -22,7 +22,7 @@ const seed = Number(process.env["SEED"] ?? 1);
 const isLong = sized({ quick: false, long: true });
 const flags = ["--election-timeout", "500"];
 
-long(scenario)(`three shards answer as one (SEED=${seed})`, async (place) => {
+longest(scenario)(`three shards answer as one (SEED=${seed})`, async (place) => {
   const [shards, single] = await Promise.all([
     StandaloneShards.form(place, [1, 3, 1], { flags }),
     Cluster.form(place, sized({ quick: 1, long: 3 }), { flags: ["--follower-mode", "proxy"] }),

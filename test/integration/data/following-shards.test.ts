@@ -20,7 +20,7 @@ import {
   startRedisCluster,
   startShards,
 } from "../../support/live-import.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
@@ -67,7 +67,7 @@ if (redisServerPath === null)
     expect(process.env["REQUIRE_REDIS"]).toBeUndefined();
   });
 else {
-  long(scenario)("three masters are followed into one shard, and into three", async (place) => {
+  longest(scenario)("three masters are followed into one shard, and into three", async (place) => {
     const databases = hasValkey ? ["0", "3"] : ["0"];
     const [masters, shards, single] = await Promise.all([
       hasValkey

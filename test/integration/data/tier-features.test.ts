@@ -210,7 +210,7 @@ async function remainingKeys(client: RespClient): Promise<number[]> {
   return ((await client.ask("KEYS", "m*")) as string[]).map((key) => Number(key.slice(1)));
 }
 
-long(scenario)("cold values are evicted, and reach a Redis replica", async (place) => {
+longest(scenario)("cold values are evicted, and reach a Redis replica", async (place) => {
   const cluster = await Cluster.form(place, 3, {
     flags: ["--follower-mode", "standalone", "--maxmemory", "12mb", "--maxmemory-policy", "allkeys-lru"],
     envOf: (name) => ({ VLOT_TIER_MEMORY: name === "n3" ? "0" : "1mb" }),

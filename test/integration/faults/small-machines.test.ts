@@ -6,30 +6,27 @@ import { encodeRequest, encodeRequests } from "../../../src/resp/request-encoder
 import { range } from "../../commands/growth/stored.ts";
 import { ClientSocket } from "../../support/client-socket.ts";
 import { startRedis } from "../../support/live-import.ts";
-import { long, longest, sized } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { canLimitMemory } from "../../support/memory-cgroup.ts";
 import { scenario } from "../../support/scenario.ts";
 import { smallCluster } from "../../support/small-cluster.ts";
 import { until } from "../../support/until.ts";
 
 const megabyte = 2 ** 20;
-/** `fullMegabytes` is about what the nodes hold when data arrive slowly. */
-const { megabytes, fullMegabytes } = sized({
-  quick: { megabytes: 256, fullMegabytes: 145 },
-  long: { megabytes: 512, fullMegabytes: 350 },
-});
-const scale = fullMegabytes / 350;
+const megabytes = 512;
+/** About what the nodes hold when data arrive slowly. */
+const fullMegabytes = 350;
 const isOom = (reply) => typeof reply === "string" && reply.startsWith("-OOM ");
 const layouts = {
-  "three nodes": [longest, {}],
-  "two shards": [longest, { shardCount: 2, megabytes: megabytes + 100 }],
-  "a tier": [longest, { tier: "64mb" }],
+  "three nodes": {},
+  "two shards": { shardCount: 2, megabytes: megabytes + 100 },
+  "a tier": { tier: "64mb" },
 };
 
 /** Defines a scenario that ends with equal replicas, working writes, and no process killed. */
-function onSmallMachines(title, [define, options], body) {
+function onSmallMachines(title, options, body) {
   if (!canLimitMemory()) return;
-  define(scenario)(title, async (place) => {
+  longest(scenario)(title, async (place) => {
     const site = await smallCluster(place, { megabytes, ...options });
     const leader = await site.cluster.leader();
     const client = await site.gateway.connect();
@@ -74,14 +71,14 @@ for (const [name, layout] of Object.entries(layouts)) {
     `a union of a large sorted set is stored or refused, with ${name}`,
     layout,
     async ({ client }) => {
-      const count = Math.round(1000 * scale) * 1000;
+      const count = 1_000_000;
       for (let from = 0; from < count; from += 1000)
         await client.ask(
           "ZADD",
           "{a}scores",
           ...range(1000, (at) => [`${from + at}`, `member:${from + at}`]).flat(),
         );
-      await fill(client, 170 * scale);
+      await fill(client, 170);
       for (const key of ["top", "second", "third", "fourth"]) {
         const reply = await client.ask("ZUNIONSTORE", `{a}${key}`, "1", "{a}scores");
         expect(await client.ask("ZCARD", `{a}${key}`)).toBe(isOom(reply) ? 0 : reply);
@@ -108,7 +105,7 @@ for (const [name, layout] of Object.entries(layouts)) {
             count++;
           }
         };
-        await Promise.all(range(Math.round(50 * scale), write));
+        await Promise.all(range(50, write));
         if (process.env["SWEEP_TRACE"] !== undefined) console.log({ refusedAt, count });
         expect(refusedAt).toBeGreaterThan((site.options.tier === undefined ? 0.75 : 2) * fullMegabytes);
       },
@@ -118,7 +115,7 @@ for (const [name, layout] of Object.entries(layouts)) {
     `a list that fills most of a node is read or refused, with ${name}`,
     layout,
     async (site) => {
-      const listMegabytes = Math.round(255 * scale);
+      const listMegabytes = 255;
       await pushList(site.client, "events", listMegabytes);
       const reply = await site.client.ask("LRANGE", "events", "0", "-1");
       if (!isOom(reply)) expect(reply.length).toBe(1024 * listMegabytes);
@@ -130,25 +127,23 @@ for (const [name, layout] of Object.entries(layouts)) {
   );
 }
 
-const plain = [longest, {}];
-
 onSmallMachines(
   "maxmemory that the machines cannot hold changes nothing of that",
-  [longest, { flags: ["--maxmemory", `${megabytes - 20}mb`] }],
+  { flags: ["--maxmemory", `${megabytes - 20}mb`] },
   async (site) => {
     const value = "v".repeat(megabyte);
     const write = async (number) => {
       const client = await site.gateway.connect();
       for (let at = 0; !isOom(await client.ask("SET", `k${number}:${at}`, value)); at++);
     };
-    await Promise.all(range(Math.round(50 * scale), write));
+    await Promise.all(range(50, write));
     expect(await site.client.ask("DBSIZE")).toBeGreaterThan(0.75 * fullMegabytes);
   },
 );
 
 onSmallMachines(
   "a cache with half of the memory refuses nothing",
-  [longest, { flags: ["--maxmemory", `${megabytes / 2}mb`, "--maxmemory-policy", "allkeys-lru"] }],
+  { flags: ["--maxmemory", `${megabytes / 2}mb`, "--maxmemory-policy", "allkeys-lru"] },
   async (site) => {
     const write = async (number) => {
       const client = await site.gateway.connect();
@@ -162,30 +157,29 @@ onSmallMachines(
   },
 );
 
-onSmallMachines("the requests of a pipeline wait while its replies do", [long, {}], async (site) => {
+onSmallMachines("the requests of a pipeline wait while its replies do", {}, async (site) => {
   await pushList(site.client, "events", 3);
   await fill(site.client);
   for (const server of [site.gateway, site.leader, site.cluster.others(site.leader)[0]]) {
     const client = await server.connect();
-    const reads = range(Math.round(250 * scale), () =>
+    const reads = range(250, () =>
       client.call("LRANGE", "events", "0", "-1").then(({ items, text }) => text ?? items.length),
     );
     expect(new Set(await Promise.all(reads))).toEqual(new Set([3 * 1024]));
   }
 });
 
-onSmallMachines("a full node serves thousands of connections", plain, async (site) => {
+onSmallMachines("a full node serves thousands of connections", {}, async (site) => {
   await fill(site.client);
   const clients = [];
-  while (clients.length < 3800 * scale)
-    clients.push(...(await Promise.all(range(100, () => site.leader.connect()))));
+  while (clients.length < 3800) clients.push(...(await Promise.all(range(100, () => site.leader.connect()))));
   const replies = await Promise.all(clients.map((client, at) => client.ask("GET", `k${at}`)));
   expect(new Set(replies.map((reply) => reply.length))).toEqual(new Set([10_000]));
 });
 
 onSmallMachines(
   "clients that do not read are closed before a full node or a gateway runs out of memory",
-  plain,
+  {},
   async (site) => {
     await pushList(site.client, "events", 1);
     await fill(site.client);
@@ -207,7 +201,7 @@ onSmallMachines(
 
 onSmallMachines(
   "a request or transaction that does not fit gets an error, and its connection stays usable",
-  [longest, { gatewayMegabytes: 4 * megabytes }],
+  { gatewayMegabytes: 4 * megabytes },
   async (site) => {
     const large = "v".repeat(0.4 * megabytes * megabyte);
     for (const server of [site.leader, site.gateway]) {
@@ -232,7 +226,7 @@ onSmallMachines(
   },
 );
 
-onSmallMachines("requests that never end hold up no other client", plain, async (site) => {
+onSmallMachines("requests that never end hold up no other client", {}, async (site) => {
   const begun = encodeRequest(["SET", "k", "v".repeat(2 * megabyte)]).subarray(0, -10);
   for (let at = 0; at < megabytes; at++) await deafClient(site.place, site.leader.port, begun);
   const client = await site.leader.connect();
@@ -271,7 +265,7 @@ async function emptyQueue(port, makeFull) {
 
 onSmallMachines(
   "a full cluster is emptied by its workers as a Redis above maxmemory is",
-  plain,
+  {},
   async (site) => {
     const { client, gateway, place } = site;
     const redis = await place.connect(await startRedis(place));

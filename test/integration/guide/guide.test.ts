@@ -109,6 +109,7 @@ const stories: readonly Story[] = [
   },
   {
     title: "machines from cloud-init form a cluster, and their disks fill",
+    isLongest: true,
     steps: [
       on(["m1", "m2", "m3"], "mkdir /var/lib/vlot && mount -t tmpfs -o size=48m tmpfs /var/lib/vlot"),
       runUserData,
@@ -119,6 +120,7 @@ const stories: readonly Story[] = [
   },
   {
     title: "a single machine grows to three, and is replaced",
+    isLongest: true,
     needs: minioPath,
     steps: growthSteps(1),
   },
@@ -132,7 +134,11 @@ const stories: readonly Story[] = [
     title: "a single machine is uninstalled, and becomes one of two beside a witness",
     steps: ["install#a-single-machine", "install#uninstall", "two-machines#start-the-cluster"],
   },
-  { title: "passwords and tokens are replaced", steps: ["three-machines#start-the-cluster", ...secretSteps] },
+  {
+    title: "passwords and tokens are replaced",
+    isLongest: true,
+    steps: ["three-machines#start-the-cluster", ...secretSteps],
+  },
   {
     title: "passwords and tokens of two shards are replaced",
     isLongest: true,

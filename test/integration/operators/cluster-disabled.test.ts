@@ -7,7 +7,7 @@ import { vlotExecutable } from "../../support/executable.ts";
 import { foundedNode } from "../../support/founded-node.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { startRedis } from "../../support/live-import.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -75,7 +75,7 @@ async function inspectAndCopy(place: Place, node: VlotProcess, name: string): Pr
   await expectOneRedis(node);
 }
 
-long(scenario)("shards are added, migrated, pinned, read and removed", async (place) => {
+longest(scenario)("shards are added, migrated, pinned, read and removed", async (place) => {
   const archive = `file://${place.folder}/archive`;
   mkdirSync(`${place.folder}/archive`);
   const flags = [...packaged, "--archive-url", archive];

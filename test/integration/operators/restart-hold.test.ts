@@ -7,7 +7,7 @@ import { featureLevel } from "../../../src/base/version.ts";
 import { executableOf, vlotExecutable } from "../../support/executable.ts";
 import { freePortRow } from "../../support/free-ports.ts";
 import { releasedCommits } from "../../support/history.ts";
-import { long, longest } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { newToken } from "../../support/tokens.ts";
 import { until } from "../../support/until.ts";
@@ -83,7 +83,7 @@ class Machines {
   }
 }
 
-long(fromRelease)("the hold outlasts a crash of all nodes, and ends with --finalize", async (place) => {
+longest(fromRelease)("the hold outlasts a crash of all nodes, and ends with --finalize", async (place) => {
   const machines = new Machines(place, 1);
   await machines.start();
   expect(await machines.run("restart", "--finalize")).toContain("still run an older version");

@@ -9,7 +9,7 @@ import { ExactCounters } from "../../support/exact-counters.ts";
 import { vlotExecutable } from "../../support/executable.ts";
 import { freePortRow, freePorts } from "../../support/free-ports.ts";
 import { startGateway } from "../../support/gateway-process.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { NotifySocket } from "../../support/notify-socket.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -154,67 +154,75 @@ long(scenario)(
   },
 );
 
-long(scenario)("two nodes and a witness serve through a repeated run, and hold the level", async (place) => {
-  // The state in which a build of the previous level leaves a node that it has restarted.
-  const state = JSON.stringify({ run: "earlier", heldLevel: featureLevel - 1, isInBackground: false });
-  const configFile = writeOptions(place, "");
-  const site = await WitnessSite.form(place, {
-    flags: standalone,
-    configFile,
-    env: { _VLOT_RESTART: state },
-  });
-  const { follower } = await site.whole();
-  const counters = new ExactCounters(place, await startGateway(place, site.dataNodes));
-  const ids = await fieldOf(site.nodes, "raft_node_id");
+longest(scenario)(
+  "two nodes and a witness serve through a repeated run, and hold the level",
+  async (place) => {
+    // The state in which a build of the previous level leaves a node that it has restarted.
+    const state = JSON.stringify({ run: "earlier", heldLevel: featureLevel - 1, isInBackground: false });
+    const configFile = writeOptions(place, "");
+    const site = await WitnessSite.form(place, {
+      flags: standalone,
+      configFile,
+      env: { _VLOT_RESTART: state },
+    });
+    const { follower } = await site.whole();
+    const counters = new ExactCounters(place, await startGateway(place, site.dataNodes));
+    const ids = await fieldOf(site.nodes, "raft_node_id");
 
-  // What a run leaves behind that is interrupted during its first restart.
-  await follower.ask("RAFT.RESTART", "CHECK", "interrupted");
-  expect(await follower.ask("RAFT.RESTART", "BEGIN", "interrupted")).toBe("OK");
-  await until(
-    "the restart",
-    async () => (await follower.ask("RAFT.RESTART", "STATE")).at(7) === "interrupted",
-  );
-  await site.whole();
-  expect(await fieldOf([follower], "raft_feature_level_held")).toEqual(["yes"]);
-  expect(await fieldOf(site.nodes, "raft_cluster_feature_level")).toEqual(
-    ids.map(() => String(featureLevel - 1)),
-  );
-  expect(await follower.ask("CONFIG", "REWRITE")).toBe("OK");
-  expect(readFileSync(configFile, "utf8")).not.toContain("max-feature-level");
-  writeOptions(place, "");
+    // What a run leaves behind that is interrupted during its first restart.
+    await follower.ask("RAFT.RESTART", "CHECK", "interrupted");
+    expect(await follower.ask("RAFT.RESTART", "BEGIN", "interrupted")).toBe("OK");
+    await until(
+      "the restart",
+      async () => (await follower.ask("RAFT.RESTART", "STATE")).at(7) === "interrupted",
+    );
+    await site.whole();
+    expect(await fieldOf([follower], "raft_feature_level_held")).toEqual(["yes"]);
+    expect(await fieldOf(site.nodes, "raft_cluster_feature_level")).toEqual(
+      ids.map(() => String(featureLevel - 1)),
+    );
+    expect(await follower.ask("CONFIG", "REWRITE")).toBe("OK");
+    expect(readFileSync(configFile, "utf8")).not.toContain("max-feature-level");
+    writeOptions(place, "");
 
-  const before = await fieldOf(site.nodes, "run_id");
-  expect(await restart(place, site.witness)).toContain("Restarted 3 nodes");
-  const after = await fieldOf(site.nodes, "run_id");
-  expect(after.filter((id) => before.includes(id))).toEqual([]);
-  expect(await fieldOf(site.nodes, "raft_node_id")).toEqual(ids);
-  await untilRisen(site.nodes);
-  await counters.verify();
+    const before = await fieldOf(site.nodes, "run_id");
+    expect(await restart(place, site.witness)).toContain("Restarted 3 nodes");
+    const after = await fieldOf(site.nodes, "run_id");
+    expect(after.filter((id) => before.includes(id))).toEqual([]);
+    expect(await fieldOf(site.nodes, "raft_node_id")).toEqual(ids);
+    await untilRisen(site.nodes);
+    await counters.verify();
 
-  await follower.kill();
-  const { status, errors } = await runVlot(place, ["restart", site.witness.address, "--timeout", "1"]);
-  expect([status, errors]).toEqual([1, expect.stringContaining("No node was restarted")]);
-});
+    await follower.kill();
+    const { status, errors } = await runVlot(place, ["restart", site.witness.address, "--timeout", "1"]);
+    expect([status, errors]).toEqual([1, expect.stringContaining("No node was restarted")]);
+  },
+);
 
-long(scenario)("the shards of three machines serve through a restart, machine by machine", async (place) => {
-  const first = freePortRow(6);
-  const ports = [first, first + 2, first + 4];
-  const configFile = writeOptions(place, "processes 2");
-  const peers = ports.map((port) => `127.0.0.1:${port}`).join();
-  const flags = [...standalone, "--bootstrap-expect", "3", "--join", peers];
-  const hosts = ports.map((port, at) => new VlotProcess(place, { name: `m${at}`, port, configFile, flags }));
-  await Promise.all(hosts.map((host) => host.start()));
-  expect((await runVlot(place, ["wait", hosts[0].address, "--slots", ...patient])).status).toBe(0);
-  const counters = new ExactCounters(place, await startGateway(place, hosts));
-  await counters.more();
-  writeOptions(place, "processes 2\nmaxclients 77");
-  const output = await underHangUps(hosts[0], restart(place, hosts[0]));
-  expect(output.match(/^\[\d\/6\]/gm)).toEqual(["[2/6]", "[4/6]", "[6/6]"]);
-  await counters.verify();
-  for (let port = first; port < first + 6; port++)
-    expect(await (await place.connect(port)).ask("CONFIG", "GET", "maxclients")).toEqual([
-      "maxclients",
-      "77",
-    ]);
-  expect(await Promise.all(hosts.map((host) => host.stop()))).toEqual([0, 0, 0]);
-});
+longest(scenario)(
+  "the shards of three machines serve through a restart, machine by machine",
+  async (place) => {
+    const first = freePortRow(6);
+    const ports = [first, first + 2, first + 4];
+    const configFile = writeOptions(place, "processes 2");
+    const peers = ports.map((port) => `127.0.0.1:${port}`).join();
+    const flags = [...standalone, "--bootstrap-expect", "3", "--join", peers];
+    const hosts = ports.map(
+      (port, at) => new VlotProcess(place, { name: `m${at}`, port, configFile, flags }),
+    );
+    await Promise.all(hosts.map((host) => host.start()));
+    expect((await runVlot(place, ["wait", hosts[0].address, "--slots", ...patient])).status).toBe(0);
+    const counters = new ExactCounters(place, await startGateway(place, hosts));
+    await counters.more();
+    writeOptions(place, "processes 2\nmaxclients 77");
+    const output = await underHangUps(hosts[0], restart(place, hosts[0]));
+    expect(output.match(/^\[\d\/6\]/gm)).toEqual(["[2/6]", "[4/6]", "[6/6]"]);
+    await counters.verify();
+    for (let port = first; port < first + 6; port++)
+      expect(await (await place.connect(port)).ask("CONFIG", "GET", "maxclients")).toEqual([
+        "maxclients",
+        "77",
+      ]);
+    expect(await Promise.all(hosts.map((host) => host.stop()))).toEqual([0, 0, 0]);
+  },
+);

@@ -4,7 +4,7 @@ import { expect } from "bun:test";
 import { executableOf, vlotExecutable } from "../../support/executable.ts";
 import { hasCommit, releasedCommits } from "../../support/history.ts";
 import { Lan, lanScenario } from "../../support/lan.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { until } from "../../support/until.ts";
 
 const env = { VLOT_REQUIREPASS: "secret", VLOT_CLUSTER_PASSWORD: "another" };
@@ -80,7 +80,7 @@ long(lanScenario)(
   },
 );
 
-long(lanScenario)(
+longest(lanScenario)(
   "nodes whose first cards have the same address announce their second ones",
   async (place) => {
     const lan = await Lan.make(place, 3);

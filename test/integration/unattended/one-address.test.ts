@@ -106,7 +106,7 @@ longest(scenario)("all machines are replaced twice, and a gateway's clients get 
   await counters.verify();
 });
 
-long(scenario)(
+longest(scenario)(
   "a dead witness is replaced by a witness, and a dead data node by a data node",
   async (place) => {
     const group = new Group(place, replacing);

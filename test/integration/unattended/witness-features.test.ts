@@ -6,7 +6,7 @@ import { Cluster } from "../../support/cluster.ts";
 import { ExactCounters } from "../../support/exact-counters.ts";
 import { freePortRow, freePorts } from "../../support/free-ports.ts";
 import { startGateway } from "../../support/gateway-process.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { redisCliPath } from "../../support/redis-cli.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -33,7 +33,7 @@ async function infoField(node, section, name) {
   return new RegExp(`^${name}:(.*?)\r$`, "m").exec(await node.ask("INFO", section))?.[1];
 }
 
-long(scenario)(
+longest(scenario)(
   "with processes 2, each shard has a witness, and survives the loss of a machine",
   async (place) => {
     const ports = [0, 1, 2].map(() => freePortRow(2));
@@ -93,7 +93,7 @@ long(scenario)(
   },
 );
 
-long(scenario)("a rolling restart gives a gateway's clients no error", async (place) => {
+longest(scenario)("a rolling restart gives a gateway's clients no error", async (place) => {
   const site = await WitnessSite.form(place, { flags: standalone });
   const counters = new ExactCounters(place, await startGateway(place, site.nodes));
   for (const role of ["leader", "witness", "follower", "leader"]) {

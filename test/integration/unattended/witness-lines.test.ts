@@ -2,7 +2,7 @@
 
 import { expect } from "bun:test";
 import { Lan, lanScenario } from "../../support/lan.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { until } from "../../support/until.ts";
 
 /** Two data nodes and a witness. */
@@ -66,7 +66,7 @@ for (const lost of ["follower", "leader"])
     expect(witness.machine.receivedBytes).toBeLessThan(10_000_000);
   });
 
-long(lanScenario)("a witness steps down for a data node that it cannot reach", async (place) => {
+longest(lanScenario)("a witness steps down for a data node that it cannot reach", async (place) => {
   const { follower, lan, leader, start, witness } = await startSite(place, ["--witness-log-size", "1mb"]);
   await kill(follower);
   await write(leader, 100);

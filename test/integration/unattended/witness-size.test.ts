@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { long, sized } from "../../support/long-tests.ts";
+import { long, longest, sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { untilServes, WitnessSite } from "../../support/witness-site.ts";
@@ -24,7 +24,7 @@ function directoryBytes(path) {
   return readdirSync(path, { recursive: true }).reduce((sum, name) => sum + sizeOf(name), 0);
 }
 
-long(scenario)("a witness stays small beside much data, also while a data node is away", async (place) => {
+longest(scenario)("a witness stays small beside much data, also while a data node is away", async (place) => {
   const site = await WitnessSite.form(place, {
     // Snapshots of the data nodes would take most of the test's time.
     flags: ["--log-segment-size", "64mb", "--log-max-file-size", "0", "--election-timeout", "5000"],

@@ -12,7 +12,7 @@ import {
 } from "../../search/random-aggregations.ts";
 import { pick } from "../../search/random-writes.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { long, longest, sized } from "../../support/long-tests.ts";
+import { longest, sized } from "../../support/long-tests.ts";
 import { pythonWithRedis, redisPy } from "../../support/redis-py.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";

@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { long, longest, sized } from "../../support/long-tests.ts";
+import { longest, sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { untilServes, WitnessSite } from "../../support/witness-site.ts";

@@ -5,6 +5,7 @@
 //   leader   While `sentBytesMax` are unanswered, large requests and long pipelines wait, because the leader may have less memory than this process.
 //
 // While others wait, a claim that has not been renewed for `claimMs` ends, so that a slow client or shard holds up nobody else.
+// With little memory left, that of complete requests lasts while any are answered: on slow disks, they would otherwise pile up and fill it.
 
 import type { Clock } from "../../base/clock.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
@@ -29,6 +30,8 @@ interface Claim {
   sentBytes: number;
   /** What it takes now. */
   readonly heldBytes: number;
+  /** No large request is still arriving. */
+  readonly isComplete: boolean;
   /** When it was granted, or the connection last had a reply. */
   readonly sinceMs: number;
 }
@@ -42,6 +45,8 @@ export const requestCopies = 4;
 /** At 20 ms for a write, that is 400 MB a second. */
 const sentBytesMax = 8 * 1024 * 1024;
 const claimMs = 1000;
+/** With less than so many margins left, claims of complete requests end only when none has been answered for so long. */
+const tight = { margins: 4, silenceMs: 5000 } as const;
 /** Several claims get this share of what is left. A single one may get all. */
 const sharedPart = 1 / 4;
 
@@ -52,6 +57,7 @@ export class InputWindow {
   readonly #claims = new Map<WindowedInput, Claim>();
   #claimedBytes = 0;
   #sentBytes = 0;
+  #answeredMs = -Infinity;
   /** Oldest first. */
   readonly #waiting = new Set<WindowedInput>();
   #isPolling = false;
@@ -84,7 +90,8 @@ export class InputWindow {
     const isKept = old !== undefined && bytes <= old.bytes && this.#memory.spareBytes >= 0;
     const isGranted = isKept || this.#grants(input, bytes - arrivedBytes, old?.bytes ?? 0);
     const sinceMs = isKept && sentBytes >= old.sentBytes ? old.sinceMs : this.#clock.monotonicMs();
-    this.#record(input, { bytes: isGranted ? bytes : 0, sentBytes, heldBytes, sinceMs });
+    const isComplete = expectedBytes < freeInputBytes;
+    this.#record(input, { bytes: isGranted ? bytes : 0, sentBytes, heldBytes, isComplete, sinceMs });
     if (!isGranted) this.#wait(input);
     return isGranted;
   }
@@ -121,6 +128,7 @@ export class InputWindow {
     this.#claimedBytes += (claim?.bytes ?? 0) - (old?.bytes ?? 0);
     this.#sentBytes += sentBytes;
     this.#memory.transientBytes += (claim?.heldBytes ?? 0) - (old?.heldBytes ?? 0);
+    if (sentBytes < 0) this.#answeredMs = this.#clock.monotonicMs();
     if (old !== undefined && (claim === null || sentBytes < 0)) this.#openSoon();
   }
 
@@ -137,9 +145,12 @@ export class InputWindow {
   }
 
   #endOldClaims(): void {
-    const dueMs = this.#clock.monotonicMs() - claimMs;
+    const nowMs = this.#clock.monotonicMs();
+    const { marginBytes, spareBytes } = this.#memory;
+    const keepsComplete =
+      spareBytes < tight.margins * marginBytes && nowMs - this.#answeredMs < tight.silenceMs;
     for (const claim of this.#claims.values()) {
-      if (claim.sinceMs > dueMs) continue;
+      if (nowMs - claim.sinceMs < claimMs || (keepsComplete && claim.isComplete)) continue;
       this.#claimedBytes -= claim.bytes;
       this.#sentBytes -= claim.sentBytes;
       claim.bytes = claim.sentBytes = 0;

@@ -17,7 +17,7 @@ import { databaseCount } from "../../keyspace/database-count.ts";
 import { gatewayIdMin, subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
 import type { ClusterMember } from "../../node/member/cluster-member.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
-import type { TargetSession } from "../../forwarding/proxy-target.ts";
+import type { TargetSession } from "../../forwarding/proxy-target-options.ts";
 import { outcomesWord } from "../../forwarding/kept-replies.ts";
 import { answerAtOnce, headroomWord, noWritesWord } from "../../node/requests/leader-questions.ts";
 import type { Connection } from "../../peer/connection.ts";

@@ -80,6 +80,11 @@ export class ByteInput {
     return this.end - this.position + this.#queuedBytes;
   }
 
+  /** Whether no chunk was pushed after the one at hand. */
+  get isAtLastChunk(): boolean {
+    return this.#queueHead === this.#queue.length;
+  }
+
   /** Whether the first bytes of a token have been read and its last ones not. */
   get midToken(): boolean {
     return this.#gatheredBytes > 0 || this.#dropLeft >= 0 || this.#piecesBytes > 0 || this.#zeroSeen;

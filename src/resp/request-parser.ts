@@ -6,7 +6,7 @@
 //   but a connection that begins with the byte 22 begins with a TLS handshake
 //
 // An argument stays where it is, as a range of its chunk. One that the end of a chunk cuts is gathered into a string, or into a buffer
-// of its own if it is long.
+// of its own if it is long. That begins with the next chunk, so a connection that is not read any further holds one chunk, and no copy.
 //
 // Limits and texts were compared with redis-server 7.0.15, see test/integration/clients/protocol-errors.oracle.test.ts. Where
 // Redis' verdict depends on how its reads happened to be cut, ours is that of bytes arriving one by one.
@@ -111,14 +111,19 @@ export class RequestParser {
 
   /** The memory of the incomplete command that `next` has begun to read. */
   get arrivedBytes(): number {
-    if (this.#kind !== "arguments" || this.#isDropping) return 0;
-    return this.#input.readBytes - this.#completeAt + this.#argsFilled * argumentOverheadBytes;
+    return this.#incompleteBytes(this.#input.unreadBytes);
   }
 
   /** The same with the rest of the argument at hand. */
   get expectedBytes(): number {
-    const { arrivedBytes } = this;
-    return arrivedBytes === 0 ? 0 : arrivedBytes + Math.max(0, this.#bulkBytes - this.#input.tokenBytes);
+    return this.#incompleteBytes(Infinity);
+  }
+
+  #incompleteBytes(unreadBytesMax: number): number {
+    if (this.#kind !== "arguments" || this.#isDropping) return 0;
+    const { readBytes, tokenBytes } = this.#input;
+    const unreadBytes = Math.min(unreadBytesMax, Math.max(0, this.#bulkBytes - tokenBytes));
+    return readBytes - this.#completeAt + this.#argsFilled * argumentOverheadBytes + unreadBytes;
   }
 
   /** Frees the incomplete command, and keeps nothing of its rest. Only while `arrivedBytes` is above 0. */
@@ -258,6 +263,7 @@ export class RequestParser {
 
   /** Reads an argument that the end of a chunk cuts; false when it has not all arrived. */
   #gatherArgument(views: ArgumentViews): boolean {
+    if (this.#shared !== null && this.#input.isAtLastChunk) return false;
     const length = this.#bulkBytes;
     if (length < gatheredBytesMin || length > wholeBytesMax) {
       const text = this.#input.readString(length, 2);

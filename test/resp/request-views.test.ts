@@ -1,6 +1,6 @@
 // The views that the request parser returns stay valid until they are released, and then large chunks are freed.
 
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { asString, ByteRange } from "../../src/base/byte-range.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { encodeRequests } from "../../src/resp/request-encoder.ts";
@@ -53,6 +53,21 @@ test("a long value that arrives in pieces stays bytes, also with options behind 
   const [views] = viewsIn(cut(encodeRequests(sent), () => 1448));
   expect(views.all[2]).toBeInstanceOf(ByteRange);
   expect(views.strings).toEqual(sent[0]);
+});
+
+test("the start of a long value is not copied before more arrives, and counts as arrived", () => {
+  const sent = [["SET", "k", "v".repeat(150_000)]];
+  const [first, second] = cut(encodeRequests(sent), () => 100_000);
+  const parser = new RequestParser({ maxBulkBytes: 200_000 }, true);
+  const allocate = spyOn(Buffer, "allocUnsafeSlow");
+  parser.push(first);
+  const [views, allocations] = [parser.next(), allocate.mock.calls.length];
+  allocate.mockRestore();
+  expect([views, allocations]).toEqual([null, 0]);
+  expect(parser.arrivedBytes).toBeWithin(100_000, 100_100);
+  expect(parser.expectedBytes).toBeWithin(150_000, 150_100);
+  parser.push(second);
+  expect(parser.next().strings).toEqual(sent[0]);
 });
 
 test("views that are held outlive the release by their first user", () => {

@@ -5,6 +5,8 @@
 // declared here. Measured: `latin1Slice` 28-56 ns for 3 to 128 bytes (`toString("latin1", …)` 37-61 ns), `latin1Write`
 // 15-23 ns (`write(…, "latin1")` 41-47 ns).
 
+import { asString, ByteRange, type ByteString } from "./byte-range.ts";
+
 declare global {
   interface Buffer {
     /** The bytes `[from, to)` as a byte string; a copy. */
@@ -55,9 +57,13 @@ export function textOf(bytes: string): string {
 }
 
 /** `text`, or of a longer one the first `bytesMax` bytes with a word on how many are missing; those are not kept in memory. */
-export function shortened(text: string, bytesMax: number): string {
-  if (text.length <= bytesMax) return text;
-  return `${flatCopyOf(text.slice(0, bytesMax))}... (${text.length - bytesMax} more bytes)`;
+export function shortened(text: ByteString, bytesMax: number): string {
+  if (text.length <= bytesMax) return asString(text);
+  const start =
+    typeof text === "string"
+      ? flatCopyOf(text.slice(0, bytesMax))
+      : asString(new ByteRange().set(text.bytes, text.from, bytesMax));
+  return `${start}... (${text.length - bytesMax} more bytes)`;
 }
 
 /** The first `bytesMax` bytes as printable ASCII, to stand between double quotes in a message. */

@@ -1,5 +1,6 @@
 // The arguments of a command as MONITOR and the logs of commands show them, without passwords, which are hidden where Redis hides them.
 
+import { asString, type ByteString } from "../../base/byte-range.ts";
 import { allCommands } from "../../commands/all-commands.ts";
 import type { Command } from "../../engine/command.ts";
 
@@ -10,7 +11,9 @@ const commandsWithSecrets: ReadonlyMap<string, Command> = new Map(
 );
 
 /** `args` with `(redacted)` in the place of whatever is secret. */
-export function shownArguments(args: readonly string[]): readonly string[] {
-  const command = commandsWithSecrets.get((args[0] ?? "").toLowerCase());
-  return command === undefined ? args : args.map((arg, at) => (command.isSecret!(args, at) ? hidden : arg));
+export function shownArguments<Text extends ByteString>(args: readonly Text[]): readonly (Text | string)[] {
+  const command = commandsWithSecrets.get(asString(args[0] ?? "").toLowerCase());
+  if (command === undefined) return args;
+  const strings = args.map(asString);
+  return strings.map((arg, at) => (command.isSecret!(strings, at) ? hidden : arg));
 }

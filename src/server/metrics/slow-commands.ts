@@ -1,10 +1,10 @@
 // Records slow commands. Every command passes here, and a fast one costs only a comparison with `thresholdMs`, the lower of the
 // thresholds of SLOWLOG and LATENCY.
 
+import { type Arguments, argumentsOf, givenIn } from "../../base/argument-views.ts";
 import { isBetweenNodes, type RunnableCommand } from "../../engine/command.ts";
-import type { Invocation } from "../../engine/call-refusal.ts";
 import type { Config } from "../../config/config.ts";
-import type { LongWait } from "../../engine/requests/request.ts";
+import type { LongWait, Request } from "../../engine/requests/request.ts";
 import { LatencyMonitor } from "./latency-monitor.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";
 
@@ -41,7 +41,7 @@ export class SlowCommands {
   }
 
   /** A command has been executed that took `tookMs`, at least `thresholdMs`. */
-  record(caller: Sender, command: RunnableCommand, args: readonly string[], tookMs: number): void {
+  record(caller: Sender, command: RunnableCommand, args: Arguments, tookMs: number): void {
     if (tookMs >= this.#loggedMs && !command.flags.includes("skip_slowlog") && !isBetweenNodes(command)) {
       this.log.add({ caller, args, tookMs, atSeconds: Math.floor(this.#wallMs() / 1000) });
     }
@@ -55,7 +55,8 @@ export class SlowCommands {
   }
 
   /** Records a write that had to wait for a long time before it was executed. */
-  recordWait(caller: Sender, { command, args }: Invocation, wait: LongWait): void {
+  recordWait(caller: Sender, request: Request, wait: LongWait): void {
+    const { command } = request;
     const node = this.#addressOf(wait.nodeId);
     this.latency.note("write-waits-disk", wait.diskMs, node);
     this.latency.note("write-waits-network", wait.networkMs, node);
@@ -66,7 +67,7 @@ export class SlowCommands {
     // Of the commands between nodes, only the one that stands for EXEC is a client's.
     if (isBetweenNodes(command) && command.runsOthers !== true) return;
     this.#waitLoggedAt = atSeconds;
-    const shown = isBetweenNodes(command) ? ["EXEC"] : args;
+    const shown = isBetweenNodes(command) ? ["EXEC"] : argumentsOf(givenIn(request));
     this.log.add({ caller, args: shown, tookMs: wait.totalMs, atSeconds, remark: waitInWords(wait, node) });
   }
 

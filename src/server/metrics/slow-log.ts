@@ -1,5 +1,6 @@
 // The commands that took longest to execute on this node, for SLOWLOG: the newest of those past slowlog-log-slower-than.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import { shortened } from "../../base/byte-strings.ts";
 import type { SlowCall, SlowLogPort } from "../../engine/ports/diagnosis-ports.ts";
 import { shownArguments } from "../messaging/shown-arguments.ts";
@@ -17,7 +18,8 @@ export interface Sender {
 /** A call as the log takes it. */
 export interface LoggedCall {
   readonly caller: Sender;
-  readonly args: readonly string[];
+  /** Only what is kept of them becomes a string. */
+  readonly args: Arguments;
   readonly tookMs: number;
   /** Seconds since 1970. */
   readonly atSeconds: number;
@@ -75,7 +77,7 @@ export class SlowLog implements SlowLogPort {
 }
 
 /** The first of the arguments and the first bytes of each, with a word on what is missing. */
-function shortenedArguments(args: readonly string[]): string[] {
+function shortenedArguments(args: Arguments): string[] {
   const kept = args.length > argumentsMax ? args.slice(0, argumentsMax - 1) : args;
   const short = kept.map((arg) => shortened(arg, argumentBytesMax));
   if (kept.length < args.length) short.push(`... (${args.length - kept.length} more arguments)`);

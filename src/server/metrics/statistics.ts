@@ -1,6 +1,6 @@
 // The server's counters: INFO's Stats section, and the rates in it, which are averages over the last samples.
 
-import type { WithArguments } from "../../base/argument-views.ts";
+import { argumentsOf, givenIn, type WithArguments } from "../../base/argument-views.ts";
 import type { DenialKind } from "../../engine/permissions/denial-log.ts";
 import type { Invocation } from "../../engine/call-refusal.ts";
 import type { CommandTable } from "../../engine/table.ts";
@@ -94,12 +94,16 @@ export class Statistics {
     const counters = this.commands.of(command);
     counters.called(tookMs, this.latencyTracked);
     if (counters.mayNeedOneShard) this.commands.countIfOneShard(counters, call as Invocation);
-    if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.record(caller, command, call.args, tookMs);
+    if (tookMs >= this.slowCommands.thresholdMs) this.#recordSlow(caller, call, tookMs);
   }
 
   /** A request has been executed that counts elsewhere: here only if it was slow. */
-  noteSlow(caller: Sender, { command, args, tookMs }: Request): void {
-    if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.record(caller, command, args, tookMs);
+  noteSlow(caller: Sender, request: Request): void {
+    if (request.tookMs >= this.slowCommands.thresholdMs) this.#recordSlow(caller, request, request.tookMs);
+  }
+
+  #recordSlow(caller: Sender, call: CountedCall, tookMs: number): void {
+    this.slowCommands.record(caller, call.command, argumentsOf(givenIn(call)), tookMs);
   }
 
   /** To be called at regular times. */

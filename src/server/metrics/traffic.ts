@@ -1,7 +1,7 @@
 // The sizes of requests and replies: the logs of large ones for COMMANDLOG, the sums by slot for CLUSTER SLOT-STATS, and those by key and
 // client for HOTKEYS and RAFT.ACTIVITY. While all of these are switched off, a command costs one test of `isOn`.
 
-import type { Arguments } from "../../base/argument-views.ts";
+import { type Arguments, argumentsOf, givenIn, type WithArguments } from "../../base/argument-views.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { SlotTraffic, TrafficPort } from "../../engine/ports/diagnosis-ports.ts";
@@ -63,9 +63,9 @@ export class Traffic implements TrafficPort {
   }
 
   /** A command has been answered. */
-  record(caller: Sender, shown: Pick<AnsweredCall, "args">, requestBytes: number, replyBytes: number): void {
+  record(caller: Sender, shown: WithArguments, requestBytes: number, replyBytes: number): void {
     if (requestBytes < this.#requestBytesMin && replyBytes < this.#replyBytesMin) return;
-    const call = { caller, args: shown.args, atSeconds: Math.floor(this.#wallMs() / 1000) };
+    const call = { caller, args: argumentsOf(givenIn(shown)), atSeconds: Math.floor(this.#wallMs() / 1000) };
     if (requestBytes >= this.#requestBytesMin) this.largeRequests.addMeasured(call, requestBytes);
     if (replyBytes >= this.#replyBytesMin) this.largeReplies.addMeasured(call, replyBytes);
   }

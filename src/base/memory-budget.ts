@@ -155,8 +155,12 @@ export class MemoryBudget {
     this.#collectedShare = this.usedReserveShare;
   }
 
-  /** As `collectGarbage`, if the process has grown by a quarter of its reserve since the last time. Returns whether it has. */
-  collectIfGrown(): boolean {
+  /**
+   * As `collectGarbage`, if the process has grown by a quarter of its reserve since the last time. Returns whether it has collected. With
+   * `keepsPause`, it does not during the pause after a collection.
+   */
+  collectIfGrown(keepsPause: boolean = false): boolean {
+    if (keepsPause && this.#options.clock.monotonicMs() < this.#nextCollectionMs) return false;
     const hasGrown = this.usedReserveShare > this.#collectedShare + urgentShare;
     if (hasGrown) this.collectGarbage(true);
     return hasGrown;

@@ -213,7 +213,9 @@ export class MemorySpace {
     const slackBytes = Math.floor(this.#spareBytes + this.transientBytes - this.keptBytes);
     this.slackBytes = slackBytes;
     const wasNearlyFull = this.isNearlyFull;
-    if (slackBytes < 0 && !wasNearlyFull && memoryBudget.collectIfGrown()) return this.#measure();
+    // For the other nodes of the machine, these requests use the slack up. They cannot collect this process's garbage before they refuse.
+    const isClose = !wasNearlyFull && slackBytes < 2 * this.transientBytes;
+    if (isClose && memoryBudget.collectIfGrown(slackBytes >= 0)) return this.#measure();
     this.isNearlyFull = slackBytes < (wasNearlyFull ? marginBytes / 16 : 0);
     if (this.isNearlyFull) this.#recordFullest(residentBytes, wasNearlyFull ? this.#fullest : null);
     if (this.isNearlyFull) this.growthBytes = 0;

@@ -9,6 +9,16 @@ import { FilledCluster, isError, keyAt, newKeyAt } from "./filled-cluster.ts";
 
 /** Redis refuses no call of a script that has written. Such a script also runs its reads on every replica. */
 const script = "redis.call('DEL', 'none') return redis.call(unpack(ARGV))";
+/** The same for many calls of `ARGV[1]` arguments each. It fails if all of them do. */
+const loopScript = `redis.call('DEL', 'none')
+  local length, result = tonumber(ARGV[1]), nil
+  for at = 2, #ARGV, length do
+    local reply = redis.pcall(unpack(ARGV, at, at + length - 1))
+    if type(reply) ~= 'table' or not reply.err then result = 1 elseif result ~= 1 then result = reply end
+  end
+  return result`;
+/** After the first batch. Near the limit, each script has an entry of its own. */
+const callsPerScript = 20;
 const exitDelayMs = 500;
 /** Of the generated calls of a command that take longer, only the slowest is repeated in the other modes and on fuller nodes. */
 const slowCallMs = 250;
@@ -21,6 +31,14 @@ const uncountedFactor = 3;
 const savedGrowthFactor = 1.05;
 
 const isWrite = (name) => dataCommands.get(name).effects !== undefined;
+
+/** What the connections send for a batch of calls. The first batch is one pipeline. */
+function listsOf(calls, mode, isFirst) {
+  if (isFirst) return [mode === "script" ? calls.map((call) => ["EVAL", script, "0", ...call]) : calls];
+  if (mode === "direct") return calls.map((call) => [call]);
+  const groups = Object.values(Object.groupBy(calls, (_, at) => Math.floor(at / callsPerScript)));
+  return groups.map((group) => [["EVAL", loopScript, "0", `${calls[0].length}`, ...group.flat()]]);
+}
 
 export class Sweep {
   readonly offenders = [];
@@ -172,16 +190,15 @@ export class Sweep {
       const words = isLarge
         ? { "<member>": memberAt(at), "<id>": idAt(at) }
         : { key: keyAt(at), new: newKeyAt(at) };
-      const own = args.map((word) =>
+      return args.map((word) =>
         word === "<dump>" ? dump.text : (words[word] ?? word.replace("<at>", memberAt(at))),
       );
-      return mode === "script" ? ["EVAL", script, "0", ...own] : own;
     };
     const outcome = { count: 0, error: undefined, isAccepted: false };
     do {
       const length = Math.min(countMax - outcome.count, outcome.count === 0 ? firstBatchSize : batchSize);
       const calls = range(length, (at) => argsAt(filled.from + outcome.count + at));
-      const replies = await this.#cluster.spread(outcome.count === 0 ? [calls] : calls.map((call) => [call]));
+      const replies = await this.#cluster.spread(listsOf(calls, mode, outcome.count === 0));
       outcome.count += length;
       outcome.error = replies.findLast(isError)?.text;
       if (replies.every(isError)) break;

@@ -7,8 +7,8 @@ import { encodeRequests } from "../../../src/resp/request-encoder.ts";
 import { sized } from "../../support/long-tests.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
 
-/** Of each pipeline. All together stay within the objects that a node keeps for reuse. */
-const commandCount = 400;
+/** Of each pipeline. All together stay within the objects that a process keeps for reuse, which the three nodes share here: 10,900 forwarded SETs. */
+const commandCount = 330;
 /** So many pipelines share each entry, whose own objects, with those of the simulated network and disks, are about two thousand. */
 const clientCount = 32;
 const roundsMax = 5;

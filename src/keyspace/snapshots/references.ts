@@ -9,15 +9,14 @@
 //
 // A chunk of the kind `keys-end` follows the keys, so that the rest can be copied without decoding it.
 
-import { bytesOf } from "../../base/byte-strings.ts";
-import type { PartReader, PartWriter } from "../../values/collections/collection.ts";
+import type { PartWriter } from "../../values/collections/collection.ts";
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import { StringBuffer } from "../../values/string/string-buffer.ts";
 import type { Value } from "../../values/value.ts";
 import type { EncodedValue, StoredKey, WrittenKey } from "../key-entry.ts";
 import type { ObjectValue } from "../records/key-records.ts";
 import type { ColdValue } from "../records/cold-records.ts";
-import type { LongText } from "./snapshot-chunk.ts";
+import type { ChunkReader, LongText } from "./snapshot-chunk.ts";
 
 export type Reference =
   | { readonly kind: "cold"; readonly cold: ColdValue }
@@ -42,10 +41,10 @@ export function isReference(form: number): boolean {
 }
 
 /** Throws a SnapshotFormatError. */
-export function readReference(form: number, reader: PartReader): Reference {
+export function readReference(form: number, reader: ChunkReader): Reference {
   if (form === forms.lost) return { kind: "lost", form: reader.integer("form", 0, 0xff) };
   if (form === forms.tables)
-    return { kind: "tables", form: reader.integer("form", 0, 0xff), bytes: bytesOf(reader.text()) };
+    return { kind: "tables", form: reader.integer("form", 0, 0xff), bytes: reader.bytes() };
   if (form === forms.unchanged) {
     const length = 2 * reader.integer("count of runs", 1, unchangedKeysMax);
     const runs = Array.from({ length }, () => reader.integer("length of a run", 0, Number.MAX_SAFE_INTEGER));

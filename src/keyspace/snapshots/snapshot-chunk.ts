@@ -14,6 +14,7 @@
 
 import { Packr, Unpackr } from "msgpackr/pack";
 import { assert } from "../../base/assert.ts";
+import { bytesOf } from "../../base/byte-strings.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
 import { type PartReader, type PartWriter, skipsPerPause } from "../../values/collections/collection.ts";
 import { attachValue, freeValue } from "../../values/pages/forkable.ts";
@@ -251,6 +252,17 @@ export class ChunkReader implements PartReader {
     const { text } = value;
     freeValue(value);
     return text;
+  }
+
+  /** A text as bytes. A long one is copied only once. */
+  bytes(): Buffer {
+    const value = this.stringValue();
+    if (typeof value === "string") return bytesOf(value);
+    const bytes = Buffer.allocUnsafeSlow(value.length);
+    let at = 0;
+    for (const piece of value.pieces(0, value.length)) at += piece.copy(bytes, at);
+    freeValue(value);
+    return bytes;
   }
 
   /** A text as the value of a key, so a long one may have pages. */

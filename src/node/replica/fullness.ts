@@ -8,7 +8,7 @@ import { errorFor } from "../../resp/errors.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import type { LogRoom } from "./log-room.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
-import { writeBegan } from "../../engine/requests/pending-work.ts";
+import { pendingHere, writeBegan } from "../../engine/requests/pending-work.ts";
 
 export class Fullness {
   readonly #raft: Raft;
@@ -17,6 +17,8 @@ export class Fullness {
   readonly #space: ReplicaOptions["space"];
   #reason: Raft["fullness"] = null;
   #refused: Request[] = [];
+  /** How many at the end of `#refused` are of one requester. */
+  #lastCount = 0;
 
   constructor({ logger, raft, room, space }: Pick<ReplicaOptions, "logger" | "raft" | "room" | "space">) {
     this.#space = space;
@@ -58,8 +60,10 @@ export class Fullness {
   /** Takes a write that is to be refused; false when its requester waits for other answers before. */
   refuse(request: Request): boolean {
     const { requester } = request;
-    const isBehindRefused = this.#refused[this.#refused.length - 1]?.requester === requester;
-    if (requester.pendingReads > 0 || (requester.pendingWrites > 0 && !isBehindRefused)) return false;
+    const refusedCount = this.#refused.at(-1)?.requester === requester ? this.#lastCount : 0;
+    // A read behind a refused write may have joined a batch, where it counts as a write.
+    if (pendingHere(requester) > refusedCount) return false;
+    this.#lastCount = refusedCount + 1;
     writeBegan(requester);
     this.#refused.push(request);
     return true;

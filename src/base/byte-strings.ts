@@ -58,11 +58,11 @@ export function textOf(bytes: string): string {
 
 /** `text`, or of a longer one the first `bytesMax` bytes with a word on how many are missing; those are not kept in memory. */
 export function shortened(text: ByteString, bytesMax: number): string {
-  if (text.length <= bytesMax) return asString(text);
-  const start =
-    typeof text === "string"
-      ? flatCopyOf(text.slice(0, bytesMax))
-      : asString(new ByteRange().set(text.bytes, text.from, bytesMax));
+  const isRange = text instanceof ByteRange;
+  if (text.length <= bytesMax) return isRange ? asString(text) : text;
+  const start = isRange
+    ? asString(new ByteRange().set(text.bytes, text.from, bytesMax))
+    : flatCopyOf(text.slice(0, bytesMax));
   return `${start}... (${text.length - bytesMax} more bytes)`;
 }
 

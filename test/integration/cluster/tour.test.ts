@@ -147,7 +147,8 @@ scenario("an id is used once in the life of a cluster", async (place) => {
 });
 
 scenario("an election takes one entry of the log", async (place) => {
-  const cluster = await Cluster.form(place, 3);
+  // A candidate begins another term if its votes take more than a part of this timeout.
+  const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "20000"] });
   const [n1, n2] = cluster.nodes as [VlotProcess, VlotProcess];
   expect(await currentIndex(n1)).toBe(6);
   expect(await n1.ask("RAFT.TRANSFER_LEADER", await n2.field("node_id"))).toBe("OK");

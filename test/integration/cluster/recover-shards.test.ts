@@ -119,9 +119,11 @@ scenario(
         paths.map((path, at) => endingAt(path, ends[at])),
       );
 
-    const [firsts, seconds] = logs.map((log) =>
-      log.slice(sized({ quick: log.findIndex(isCommand("raft.prepare")), long: 0 })),
-    );
+    // A log ends with a whole entry, however many commands that has.
+    const [firsts, seconds] = logs.map((log) => {
+      const commands = log.slice(sized({ quick: log.findIndex(isCommand("raft.prepare")), long: 0 }));
+      return [...new Set(commands.map(({ index }) => index))].map((index) => ({ index }));
+    });
     const pairs = sized({
       quick: [...firsts.map((end) => [end, seconds.at(-1)]), ...seconds.map((end) => [firsts.at(-1), end])],
       long: firsts.flatMap((one) => seconds.map((other) => [one, other])),

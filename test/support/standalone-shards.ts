@@ -2,14 +2,13 @@
 
 import { keySlot } from "../../src/base/key-slot.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
-import { sized } from "./long-tests.ts";
 import type { Place } from "./scenario.ts";
 import { until } from "./until.ts";
 import type { VlotProcess } from "./vlot-process.ts";
 
 const slotCount = 16_384;
 /** Without it, the migrations take most of the processor time. */
-const migrationPauseMs = sized({ quick: 1000, long: 0 });
+const migrationPauseMs = 1000;
 
 export class StandaloneShards {
   readonly shards: readonly Cluster[];

@@ -272,6 +272,9 @@ describe("signals", () => {
       for (const node of nodes) node.launch();
       await untilOneCluster(nodes);
       const [leader, ...others] = nodes as [VlotProcess, VlotProcess, VlotProcess];
+      // The terms are counted, and a candidate begins another if its votes take more than a part of this timeout.
+      for (const node of nodes)
+        expect(await node.ask("RAFT.CONFIG", "SET", "election-timeout", "10000")).toBe("OK");
       const client = await leader.connect();
       expect(await client.ask("SET", "k", "v")).toBe("OK");
       const exited = leader.stop();

@@ -9,7 +9,7 @@ import {
   releasesLeftOut,
   s3LeftOut,
 } from "./comparisons.ts";
-import { hardlyCompiling, lessCompiling, withinRunner } from "./runtime-settings.ts";
+import { hardlyCompiling, lateCompiling, lessCompiling, withinRunner } from "./runtime-settings.ts";
 import { check, inParallel, nodesFolder, removeNodesFolder, seedFlags, tests } from "./stage-commands.ts";
 import { runStages, type Stage } from "./stages.ts";
 import { upgradesLeftOut } from "./support/history.ts";
@@ -52,7 +52,18 @@ const scenarioStages = sized<readonly Stage[]>({
     {
       name: "scenarios",
       run: () =>
-        tests("scenarios", [...testFiles.scenarios, ...inParallel(3)], { ...lessCompiling, ...inMemory }),
+        tests("scenarios", [...testFiles.smallScenarios, ...inParallel(3)], {
+          ...lateCompiling,
+          ...inMemory,
+        }),
+    },
+    {
+      name: "large scenarios",
+      run: () =>
+        tests("large-scenarios", [...testFiles.largeScenarios, ...inParallel(3)], {
+          ...lessCompiling,
+          ...inMemory,
+        }),
     },
     { name: "timed", run: () => tests("timed", testFiles.timedInMemory, inMemory) },
   ],

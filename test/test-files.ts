@@ -24,26 +24,33 @@ const commonScenarios = [
   "unattended/witness",
 ];
 
-/** The scenarios that take longest, the slowest first. They start first, so that a stage does not end with one file running and a core idle. */
-const slowScenarios = [
+/** In `npm run test:long`, the processes of these scenarios are busy for minutes, or have little memory. The slowest come first. */
+const largeScenarios = [
   "memory-sweep/*",
   "faults/small-machines",
   "cross-shard/{whole-scripts,differential}",
-  "cluster/{platforms,released-results,release}",
+  "cluster/{platforms,released-results,recover-shards}",
   "data/tier",
-  "guide/guide",
   "gateway/{differential,failover}",
   "clients/interleaved.oracle",
   "redis-replicas/random-load",
+  "data/{checkpoints,tier-features,large-documents}",
+  "unattended/witness-size",
+  "faults/{out-of-memory,memory-left,eviction,maxmemory}",
+];
+
+/** The scenarios that take longest. They start first, so that a stage does not end with one file running and a core idle. */
+const slowScenarios = [
+  ...largeScenarios,
+  "guide/guide",
+  "cluster/release",
   "cross-shard/pinned-databases",
   "archive/disaster",
-  "faults/out-of-memory",
   "cluster/deployment",
-  "data/{checkpoints,tier-features,large-documents}",
   "cross-shard/{keyless,search,recovery,resharding,change-feed}",
   "docs",
   "cluster/{token*,upgrade*,failover,processes,shards,startup}",
-  "unattended/{one-address,witness-size,witness-features}",
+  "unattended/{one-address,witness-features}",
   "gateway/lines",
   "archive/accident",
   "clients/{applications,standalone,cluster-clients,restarting-workers}",
@@ -59,6 +66,7 @@ const timed = filesAt("integration/timed/*");
 const timedOnDisk = filesAt("integration/timed/fairness");
 const scenarios = without(filesAt("integration/**/*"), timed);
 const common = scenariosAt(commonScenarios);
+const large = scenariosAt(largeScenarios);
 
 export const testFiles = {
   unit: without(filesAt("**/*"), [...simulated, ...scenarios, ...timed, ...filesAt("bench/timed/**/*")]),
@@ -66,6 +74,8 @@ export const testFiles = {
   scenarios,
   commonScenarios: common,
   otherScenarios: without(scenarios, common),
+  largeScenarios: large,
+  smallScenarios: without(scenarios, large),
   slowScenarios: scenariosAt(slowScenarios),
   timedInMemory: without(timed, timedOnDisk),
   timedOnDisk,

@@ -24,11 +24,11 @@ export function removeNodesFolder(): void {
 /** The flags with which `count` workers share the files, and start with the slow ones. */
 export function inParallel(count: number): string[] {
   const path = join(reports, "timings.json");
-  // Only the order of the durations matters.
+  // Bun divides the sorted paths by these durations. Only their order matters, except that each half of the sweep needs a worker at once.
   const fastestFirst = testFiles.slowScenarios.toReversed();
   const durations = testFiles.scenarios.map((file) => [
     file.slice(2),
-    1000 * (fastestFirst.indexOf(file) + 2),
+    testFiles.memorySweep.includes(file) ? 1e9 : 1000 * (fastestFirst.indexOf(file) + 2),
   ]);
   writeFileSync(path, JSON.stringify({ version: 1, files: Object.fromEntries(durations) }));
   return [`--parallel=${count}`, "--no-isolate", `--timings=${path}`];

@@ -24,9 +24,11 @@ const commonScenarios = [
   "unattended/witness",
 ];
 
+const memorySweep = "memory-sweep/*";
+
 /** In `npm run test:long`, the processes of these scenarios are busy for minutes, or have little memory. The slowest come first. */
 const largeScenarios = [
-  "memory-sweep/*",
+  memorySweep,
   "faults/small-machines",
   "cross-shard/{whole-scripts,differential}",
   "cluster/{platforms,released-results,recover-shards}",
@@ -34,9 +36,12 @@ const largeScenarios = [
   "gateway/{differential,failover}",
   "clients/interleaved.oracle",
   "redis-replicas/random-load",
+  "faults/halt-upgrade",
   "data/{checkpoints,tier-features,large-documents}",
+  "cross-shard/{keyless,search}",
   "unattended/witness-size",
   "faults/{out-of-memory,memory-left,eviction,maxmemory}",
+  "cluster/upgrade-pipelines",
 ];
 
 /** The scenarios that take longest. They start first, so that a stage does not end with one file running and a core idle. */
@@ -47,7 +52,7 @@ const slowScenarios = [
   "cross-shard/pinned-databases",
   "archive/disaster",
   "cluster/deployment",
-  "cross-shard/{keyless,search,recovery,resharding,change-feed}",
+  "cross-shard/{recovery,resharding,change-feed}",
   "docs",
   "cluster/{token*,upgrade*,failover,processes,shards,startup}",
   "unattended/{one-address,witness-features}",
@@ -74,6 +79,7 @@ export const testFiles = {
   scenarios,
   commonScenarios: common,
   otherScenarios: without(scenarios, common),
+  memorySweep: scenariosAt([memorySweep]),
   largeScenarios: large,
   smallScenarios: without(scenarios, large),
   slowScenarios: scenariosAt(slowScenarios),

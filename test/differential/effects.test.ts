@@ -19,7 +19,7 @@ import type { Args, Target } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 600, long: 60_000 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 600, long: 15_000, soak: 60_000 }));
 const entriesPerComparison = Number(process.env["EVERY"] ?? 100);
 
 for (const [at, release] of (["redis-7.2", "redis-8.8", "valkey-9.1"] as const).entries()) {

@@ -3,6 +3,7 @@
 //   not set   `npm test`            the plain tests, with quick sizes
 //   small     CI, after `npm test`  also the `long` tests, with quick sizes
 //   1         `npm run test:long`   also the `longest` tests, and all with long sizes
+//   soak      `npm run soak`        the same, and the largest sizes of the slowest random tests
 
 const mode = process.env["LONG_TESTS"];
 
@@ -22,6 +23,7 @@ export function longest<Rest extends unknown[]>(define: Define<Rest>): Define<Re
 }
 
 /** A number of seeds or rounds, or a list of variants, for the run that this is. */
-export function sized<T>(sizes: { readonly quick: T; readonly long: T }): T {
+export function sized<T>(sizes: { readonly quick: T; readonly long: T; readonly soak?: T }): T {
+  if (mode === "soak") return sizes.soak ?? sizes.long;
   return mode === undefined || mode === "small" ? sizes.quick : sizes.long;
 }

@@ -11,7 +11,7 @@ import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const stepCount = Number(process.env["COUNT"] ?? sized({ quick: 100, long: 2000 }));
+const stepCount = Number(process.env["COUNT"] ?? sized({ quick: 100, long: 500, soak: 2000 }));
 const password = "secret";
 const options = { flags: ["--follower-mode", "standalone"], password };
 

@@ -18,7 +18,11 @@ import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const counts = sized({ quick: { core: 1, json: 4, search: 2 }, long: { core: 100, json: 600, search: 200 } });
+const counts = sized({
+  quick: { core: 1, json: 4, search: 2 },
+  long: { core: 25, json: 150, search: 50 },
+  soak: { core: 100, json: 600, search: 200 },
+});
 const protocols = sized({ quick: ["2"], long: ["2", "3"] });
 /** The others have the replies of Redis, so the differential tests notice a change. */
 const isReplayed = sized({ quick: (path) => /json|search/.test(path), long: () => true });

@@ -13,7 +13,7 @@ import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { inScripts, inTransactions, queued, scriptable, single } from "./comparable-calls.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 120, long: 5000 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 120, long: 1250, soak: 5000 }));
 
 const later = [
   ...laterCommandsOf("redis-8.8").filter(({ name }) => /^(msetex|bitop|zunion|zinter)/.test(name)),

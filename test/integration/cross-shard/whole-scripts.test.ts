@@ -15,7 +15,7 @@ import { contentsCall, DependentScripts, replayOf } from "./dependent-scripts.ts
 import { RandomScripts } from "./random-scripts.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 30, long: 3000 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 30, long: 750, soak: 3000 }));
 const [redisPort] = freePorts(1);
 const contents = {
   string: ["GET"],

@@ -15,6 +15,8 @@ import { join } from "node:path";
 import { until } from "./until.ts";
 
 const sampleIntervalMs = 10;
+/** Sampling takes a tenth of a processor for each cluster. */
+const isSampled = process.env["SWEEP_TRACE"] !== undefined;
 
 function ownDirectory() {
   const own = /^\d+:memory:(.*)$/m.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1];
@@ -33,7 +35,7 @@ export function canLimitMemory() {
 /** It is removed when the test ends, and its processes are killed. */
 export class MemoryCgroup {
   static #count = 0;
-  /** The most of `usedBytes` that was seen. It is sampled, because the kernel's own peak includes the page cache. Set it to 0 to start over. */
+  /** With SWEEP_TRACE, the most of `usedBytes` that was seen: the kernel's own peak includes the page cache. Set it to 0 to start over. */
   peakBytes = 0;
   readonly #name = `vlot-test-${process.pid}-${MemoryCgroup.#count++}`;
   readonly directory = join(ownDirectory(), this.#name);
@@ -44,10 +46,8 @@ export class MemoryCgroup {
     this.#folder = place.folder;
     mkdirSync(this.directory);
     this.resize(limitBytes);
-    const timer = setInterval(
-      () => (this.peakBytes = Math.max(this.peakBytes, this.usedBytes)),
-      sampleIntervalMs,
-    );
+    const sample = () => (this.peakBytes = Math.max(this.peakBytes, this.usedBytes));
+    const timer = isSampled ? setInterval(sample, sampleIntervalMs) : undefined;
     place.atEnd(async () => {
       clearInterval(timer);
       await until("the cgroup is removed", () => {

@@ -84,8 +84,7 @@ export class FilledCluster {
       let replies;
       if (isBallast) replies = this.send(this.#moreBallast(50));
       else if (isLarge) replies = this.send([...grow(this.to), ...grow(this.to + stepSize)]);
-      else
-        replies = this.#cluster.spread(range(stepSize / 2, (at) => small(keyAt(this.to + at), this.to + at)));
+      else replies = this.#store(range(stepSize / 2, (at) => small(keyAt(this.to + at), this.to + at)));
       const errors = (await replies).filter(isError).map(({ text }) => text);
       // After an OOM, the later commands of a key may find it missing.
       const error = errors.find((text) => text.startsWith("OOM")) ?? errors[0];
@@ -107,12 +106,20 @@ export class FilledCluster {
 
   /** Adds strings until only a few megabytes are left for more data. */
   async approachLimit() {
-    const leftBytes = async () =>
-      Number(/^raft_memory_left_bytes:(-?\d+)/m.exec(await this.#client.ask("INFO", "raft"))[1]);
-    while ((await leftBytes()) > nearLimitBytes) {
+    while ((await this.#leftBytes()) > nearLimitBytes) {
       this.hasApproachedLimit = true;
       if ((await this.send(this.#moreBallast(200))).some(isError)) return;
     }
+  }
+
+  async #leftBytes() {
+    return Number(/^raft_memory_left_bytes:(-?\d+)/m.exec(await this.#client.ask("INFO", "raft"))[1]);
+  }
+
+  /** One pipeline to a node is quicker than many connections of the gateway, except near the limit. */
+  async #store(lists) {
+    const isNearLimit = (await this.#leftBytes()) < 2 * nearLimitBytes;
+    return isNearLimit ? this.#cluster.spread(lists) : this.send(lists.flat());
   }
 
   #moreBallast(count) {

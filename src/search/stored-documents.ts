@@ -14,7 +14,7 @@ import { coversKey, type Schema } from "./schema.ts";
 /** For finding a key and reading its value. */
 const stepsPerLoad = 200;
 
-/** A JSON document is copied when it first changes, while an entry is applied. So this bounds the delay of a write. */
+/** A write to all of a kept JSON document copies it, while an entry is applied. So this bounds the delay of a write. */
 const copiedBytesMax = 16 * 1024 * 1024;
 const keptBytesMax = 256 * 1024 * 1024;
 

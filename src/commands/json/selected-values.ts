@@ -53,7 +53,9 @@ export function changeValues<Value extends Json, Result>(
   requireUnlessSmall(context.budget, matches.length * bytesPerResult);
   change.check?.(edit, matches);
   const results = new Map<Match, Result | null>();
-  for (const match of innermostFirst(matches)) {
+  const ordered = innermostFirst(matches);
+  edit.ownValues(ordered);
+  for (const match of ordered) {
     results.set(match, change.apply(edit, match));
     recordGarbage(garbagePerChange);
   }

@@ -221,6 +221,8 @@ function targetIn(edit: Edit, assignment: Assignment): Target {
 }
 
 function apply(edit: Edit, { matches, newMember }: Target, assignment: Assignment): boolean {
+  if (newMember !== null || assignment.isMerge) edit.ownValues(matches);
+  else edit.ownPlaces(matches);
   for (let at = 0; at < matches.length; at++) {
     const match = matches[at]!;
     if (newMember !== null && match.value instanceof JsonObject)
@@ -275,6 +277,7 @@ const clear = jsonCommand({
     const edit = new Edit(entry.value, context.budget);
     const found = edit.select(parseCommandPath(args[2] ?? legacyRoot));
     const matches = outermost(found.filter((match) => countOf(match.value) !== 0));
+    edit.ownPlaces(matches);
     for (const match of matches)
       edit.replace(match, isNumber(match.value) ? 0 : Array.isArray(match.value) ? [] : new JsonObject());
     if (matches.length > 0) keepEdit(context, entry, edit);

@@ -1,5 +1,6 @@
 // Changes a document at the places that a path has selected, and keeps its size right. The cost is that of the added and removed values,
-// whatever the size of the document. A command checks the limits with `admit` before it changes anything.
+// whatever the size of the document. A command checks the limits with `admit` before it changes anything, and then calls
+// `ownPlaces` or `ownValues`, since a fork may share the tree.
 
 import type { Budget } from "../../base/budget.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
@@ -92,6 +93,17 @@ export class Edit implements Tree {
     this.#budget.spend(matches.reduce((steps, match) => steps + stepsOf(match), 0));
   }
 
+  /** Before `replace`: copies the containers around these matches that a fork shares. Their `Match` objects then have the copies. */
+  ownPlaces(matches: readonly Match[]): void {
+    if (!this.#document.isShared) return;
+    for (const { parent } of matches) if (parent !== null) this.#own(parent);
+  }
+
+  /** As `ownPlaces`, and also for changes within the selected values. */
+  ownValues(matches: readonly Match[]): void {
+    if (this.#document.isShared) for (const match of matches) this.#own(match);
+  }
+
   /** From now on only `replace` and `setMember` may change the document, other documents may be used, and `end` or `undo` must follow. */
   allowUndo(): void {
     const root = this.#root;
@@ -128,6 +140,7 @@ export class Edit implements Tree {
 
   /** None of the matches is the root, is there twice, or is inside another. */
   remove(matches: readonly Match[]): void {
+    this.ownPlaces(matches);
     for (const [container, own] of Map.groupBy(matches, ({ parent }) => parent!.value)) {
       if (container instanceof JsonObject)
         for (const { key } of own) this.#removeMember(container, key as string);
@@ -161,6 +174,17 @@ export class Edit implements Tree {
     this.#document.store(this.#root, this.#size);
   }
 
+  /** Another match may have had the same container copied already. */
+  #own(match: { -readonly [Name in keyof Match]: Match[Name] }): void {
+    const { key, parent } = match;
+    if (parent !== null) this.#own(parent);
+    if (!isContainer(match.value)) return;
+    const value = (match.value = this.#document.owned(this.#valueAt(match)));
+    if (parent === null) this.#root = value;
+    else if (parent.value instanceof JsonObject) parent.value.set(key as string, value);
+    else (parent.value as Json[])[key as number] = value;
+  }
+
   #setElement(array: Json[], at: number, value: Json): void {
     const before = array[at]!;
     this.#size.add(before, -1);
@@ -173,9 +197,11 @@ export class Edit implements Tree {
     patch.forEach((change, name) => {
       const member = target.get(name);
       if (change === null) this.#removeMember(target, name);
-      else if (change instanceof JsonObject && member instanceof JsonObject)
-        this.#mergeMembers(member, change);
-      else this.setMember(target, name, patched(change));
+      else if (change instanceof JsonObject && member instanceof JsonObject) {
+        const own = this.#document.owned(member) as JsonObject;
+        target.set(name, own);
+        this.#mergeMembers(own, change);
+      } else this.setMember(target, name, patched(change));
     });
   }
 

@@ -15,7 +15,8 @@ import { noParts, type SharedPart } from "../pages/forkable.ts";
 import { requireUnlessSmall } from "../working-memory.ts";
 import { decodeCbor, encodeCbor } from "./cbor.ts";
 import { formatJson, formatStored, jsonPieces } from "./format.ts";
-import { copyOf, type Json, JsonError } from "./json.ts";
+import { JsonObject } from "./json-object.ts";
+import { copyOf, isContainer, type Json, JsonError } from "./json.ts";
 import { parseJson, PieceParser } from "./parse.ts";
 import { Size, valueBytes } from "./sizes.ts";
 
@@ -26,7 +27,7 @@ const documentBytes = 80;
 
 const cborBuffer = Buffer.allocUnsafeSlow(2 * packedBytesMax);
 
-/** A large document has no pages. Its forks share the tree, and a side that changes it first copies all of it. */
+/** A large document has no pages. Its forks share the tree, and a side copies an array or object before it first changes it. */
 export class JsonValue implements Collection, Packable {
   holders = 0;
   /** At least one of the two is there. */
@@ -38,8 +39,10 @@ export class JsonValue implements Collection, Packable {
   #overheadBytes = 0;
   #unpacked: Unpacked | null = null;
   #isHeld = false;
-  /** Counts the documents that have this tree; null if no other has had it. */
+  /** Counts the documents that may have parts of this tree; null if no other has had any. */
   #sharing: { holders: number } | null = null;
+  /** While the tree is shared: the containers that this document has copied since the last fork. */
+  #copies: WeakSet<object> | null = null;
 
   /** `root` belongs to the document from now on. */
   static of(root: Json, size: Size = Size.of(root)): JsonValue {
@@ -106,7 +109,7 @@ export class JsonValue implements Collection, Packable {
   }
 
   get sharedParts(): readonly SharedPart[] {
-    return this.#sharing === null ? noParts : [{ free: () => void this.#leaveSharing() }];
+    return this.#sharing === null ? noParts : [{ free: () => this.#leaveSharing() }];
   }
 
   /** `sizeOf` the root. O(1). */
@@ -114,10 +117,24 @@ export class JsonValue implements Collection, Packable {
     return this.#bytes;
   }
 
-  /** The tree, to be changed. Call `store` before anything else reads the document. */
+  /** Another document may have parts of the tree. */
+  get isShared(): boolean {
+    if (this.#sharing?.holders === 1) this.#leaveSharing();
+    return this.#sharing !== null;
+  }
+
+  /** The root, to be changed; what is in it needs `owned`. Call `store` before anything else reads the document. */
   get ownRoot(): Json {
-    if (this.#leaveSharing()) this.#root = copyOf(this.#root!);
+    if (this.isShared) this.#root = this.owned(this.#root!);
     return this.root;
+  }
+
+  /** `json`, a part of the tree, if it may be changed. Otherwise a copy with the same children, which is to take its place. */
+  owned(json: Json): Json {
+    if (!isContainer(json) || !this.isShared || this.#copies?.has(json) === true) return json;
+    const copy = Array.isArray(json) ? json.slice() : new JsonObject(json.members().slice());
+    (this.#copies ??= new WeakSet()).add(copy);
+    return copy;
   }
 
   /** The tree, not to be changed. */
@@ -160,13 +177,16 @@ export class JsonValue implements Collection, Packable {
 
   /** The document is `root` now. */
   store(root: Json, size: Size): void {
-    this.#leaveSharing();
     this.#isHeld = false;
     this.#packed = null;
     this.#root = root;
     this.#bytes = size.bytes;
     this.#overheadBytes = size.overheadBytes;
-    if (this.#isSmall) this.#keepUnpacked();
+    if (!this.#isSmall) return;
+    // A small document shares nothing, because it may be packed or dropped without being freed.
+    if (this.isShared) this.#root = copyOf(root);
+    this.#leaveSharing();
+    this.#keepUnpacked();
   }
 
   /** For the list of unpacked documents. One that is held or has become large stays as it is. */
@@ -177,7 +197,7 @@ export class JsonValue implements Collection, Packable {
     this.#root = undefined;
   }
 
-  /** For another key. With a fork, a later change of either would copy the tree, and no replica could know that in advance. Throws BudgetError. */
+  /** For another key. With a fork, later changes of either would copy parts of the tree, and no replica could know that in advance. Throws BudgetError. */
   copy(budget: Budget): JsonValue {
     if (this.#isSmall) return this.fork();
     const size = this.rootSize;
@@ -190,6 +210,7 @@ export class JsonValue implements Collection, Packable {
       const fork = JsonValue.of(this.#root!, this.rootSize);
       fork.#sharing = this.#sharing ??= { holders: 1 };
       fork.#sharing.holders++;
+      this.#copies = null;
       return fork;
     }
     const copy = new JsonValue();
@@ -218,11 +239,9 @@ export class JsonValue implements Collection, Packable {
     return this.#bytes <= packedBytesMax;
   }
 
-  /** True if another document still has the tree. */
-  #leaveSharing(): boolean {
-    const sharing = this.#sharing;
-    this.#sharing = null;
-    return sharing !== null && --sharing.holders > 0;
+  #leaveSharing(): void {
+    if (this.#sharing !== null) this.#sharing.holders--;
+    this.#sharing = this.#copies = null;
   }
 
   #keepUnpacked(): void {

@@ -35,7 +35,12 @@ scenario("a cluster whose nodes may open none, one or two more files loses nobod
     for (let write = 0; write < 60 && !answers.at(-1)?.startsWith("-"); write++)
       answers.push(String(await client.ask("SET", `k${count}:${write}`, value)));
     expect(answers.at(-1)).toMatch(/^-(MISCONF|MOVED|TIMEOUT|CLUSTERDOWN) /);
-    const created = await client.ask("RAFT.SNAPSHOT", "CREATE", "rdb");
+    let created = await client.ask("RAFT.SNAPSHOT", "CREATE", "rdb");
+    // A connection or a segment that was closed after the limit was set has left its descriptor free.
+    for (let retry = 0; retry < 3 && count === 0 && Array.isArray(created); retry++) {
+      leaveFiles(leader, 0);
+      created = await client.ask("RAFT.SNAPSHOT", "CREATE", "rdb");
+    }
     // One descriptor is enough for the file.
     if (count > 0 && Array.isArray(created)) expect(created[2]).toBeGreaterThan(value.length);
     else expect(String(created)).toMatch(/^-(ERR the snapshot failed|MOVED|CLUSTERDOWN)/);

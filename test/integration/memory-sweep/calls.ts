@@ -11,7 +11,7 @@ export const hugeCount = "-1000000";
 
 /**
  * By kind of data. `key` has data, `new` is missing, and `other` is a small value of the same kind. `<n>` is the number of elements, and `<dump>`
- * the payload of `key`. A call with `<member>` or `<id>` is repeated for each element of the large value, and one with `<at>` for each small key.
+ * the payload of `key`. A call with `<member>` or `<id>` is repeated for each element of the large value, and one with `<at>` for many numbers.
  * `huge` is missing too, and stays one key: snapshots of thousands of sparse values would fill the disk.
  */
 const added = {

@@ -26,6 +26,8 @@ const firstBatchSize = 100;
 const batchSize = 1000;
 /** A call for single elements of the large value is repeated at least so often. */
 const elementsMin = 20_000;
+/** A call without keys is repeated at most so often, with other words each time. */
+const keylessCallsMax = 30_000;
 /** A write is repeated over all keys if that could use up the memory, were its data to take so many times their counted size. */
 const uncountedFactor = 3;
 const savedGrowthFactor = 1.05;
@@ -148,7 +150,8 @@ export class Sweep {
     const isEach = call.args.join(" ").includes("<at>");
     // A negative count makes the reply as large for one small key as for a large value.
     const isRepeated = (hasKeys || isEach) && !call.args.includes(hugeCount);
-    const outcome = await this.#repeat(call, isRepeated ? filled.size : 1, mayFill);
+    const countMax = hasKeys ? filled.size : Math.min(filled.size, keylessCallsMax);
+    const outcome = await this.#repeat(call, isRepeated ? countMax : 1, mayFill);
     if (!isWrite(call.name)) return { ...outcome, isUsedUp: false };
     const [exists] = await filled.send([
       ["EXISTS", keyAt(filled.to - 1)],

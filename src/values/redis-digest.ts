@@ -9,6 +9,12 @@ const digestBytes = 20;
 /** Buffers, and the digests of pairs. */
 const garbagePerText = 256;
 
+/** A longer text is hashed in pieces, as a copy of all of it may not fit. */
+const pieceBytes = 64 * 1024;
+
+/** A string, or a buffer that is read as one. */
+type Text = { readonly length: number; slice(from: number, to: number): string };
+
 /** Stands for any TTL of a hash field, as in Redis since 7.4. Valkey leaves those out. */
 const fieldDeadlineMark = "!!hexpire!!";
 
@@ -17,13 +23,17 @@ export class RedisDigest {
   readonly #bytes = new Uint8Array(digestBytes);
   readonly #hash = new Uint8Array(digestBytes);
 
-  toggle(text: string): void {
-    recordGarbage(garbagePerText + 2 * text.length);
-    Bun.CryptoHasher.hash("sha1", bytesOf(text), this.#hash);
+  toggle(text: Text): void {
+    if (text.length <= pieceBytes) Bun.CryptoHasher.hash("sha1", pieceOf(text, 0), this.#hash);
+    else {
+      const hasher = new Bun.CryptoHasher("sha1");
+      for (let from = 0; from < text.length; from += pieceBytes) hasher.update(pieceOf(text, from));
+      hasher.digest(this.#hash);
+    }
     for (let at = 0; at < digestBytes; at++) this.#bytes[at] = (this.#bytes[at] ?? 0) ^ (this.#hash[at] ?? 0);
   }
 
-  chain(text: string): void {
+  chain(text: Text): void {
     this.toggle(text);
     Bun.CryptoHasher.hash("sha1", this.#bytes, this.#hash);
     this.#bytes.set(this.#hash);
@@ -36,6 +46,12 @@ export class RedisDigest {
   get hex(): string {
     return this.#bytes.toHex();
   }
+}
+
+function pieceOf(text: Text, from: number): Uint8Array {
+  const piece = text.slice(from, Math.min(text.length, from + pieceBytes));
+  recordGarbage(garbagePerText + 2 * piece.length);
+  return bytesOf(piece);
 }
 
 /** Pairs in any order give the same digest. */

@@ -33,5 +33,8 @@ export const stringType: TypeRecord<StringValue> = {
     },
     readers: () => ({ 0: readStoredString }),
   },
-  digest: { typeNumber: 0, add: (digest, value) => digest.chain(stringOf(value)) },
+  digest: {
+    typeNumber: 0,
+    add: (digest, value) => digest.chain(typeof value === "number" ? stringOf(value) : value),
+  },
 };

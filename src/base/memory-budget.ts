@@ -68,7 +68,7 @@ export class MemoryBudget {
   #creditBytes = 0;
   #recordedBytes = 0;
   #nextCollectionMs = -Infinity;
-  #relief = (): void => undefined;
+  readonly #reliefs = new Set<() => void>();
   /** Infinity while it runs. */
   #nextReliefMs = -Infinity;
   /** The least `usedReserveShare` since the last collection. */
@@ -110,9 +110,10 @@ export class MemoryBudget {
     return this.spareBytes < this.marginBytes * shortShare;
   }
 
-  /** Sets the one function that is called while the memory `isShort` and more is wanted. It may be called within any command. */
-  onShortage(relieve: () => void): void {
-    this.#relief = relieve;
+  /** `relieve` is called while the memory `isShort` and more is wanted, which may be within any command. The result ends that. */
+  onShortage(relieve: () => void): () => void {
+    this.#reliefs.add(relieve);
+    return () => void this.#reliefs.delete(relieve);
   }
 
   /** Measures, and frees all garbage if the process is using its reserve. */
@@ -181,7 +182,7 @@ export class MemoryBudget {
     const isDue = this.usedReserveShare > urgentShare || clock.monotonicMs() >= this.#nextReliefMs;
     if (!isDue || this.#nextReliefMs === Infinity) return;
     this.#nextReliefMs = Infinity;
-    this.#relief();
+    for (const relieve of this.#reliefs) relieve();
     this.#nextReliefMs = clock.monotonicMs() + reliefIntervalMs;
   }
 

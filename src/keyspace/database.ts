@@ -27,6 +27,7 @@ import { type ColdValue, isLost, lostValue } from "./records/cold-records.ts";
 import type { Tier } from "./tier/tier.ts";
 import type { TieredKeys } from "./tier/tiered-keys.ts";
 import type { LabelIndex } from "./table/label-index.ts";
+import { announceCopy } from "../values/pages/before-copy.ts";
 import { formOfType } from "../values/table.ts";
 
 /** Smaller databases are in the processor's cache anyway. */
@@ -529,6 +530,7 @@ export class Database {
 
   /** To be called before anything about `entry` changes. */
   #keep(entry: KeyEntry): void {
+    announceCopy();
     for (const fork of this.#keys.forks) fork.keep(entry);
   }
 

@@ -457,6 +457,11 @@ export class Keyspace {
     return this.databases.reduce((sum, { keptBytes }) => sum + keptBytes, 0);
   }
 
+  /** See `DiscardedKeys.freeAtOnce`. */
+  freeKeptAtOnce(release: () => void): void {
+    this.#timeline.discarded.freeAtOnce(release);
+  }
+
   /** Removes the staging of a migration, if there is one, and frees what it still has. */
   endStaging(id: string): void {
     const staging = this.stagings.get(id);

@@ -20,6 +20,13 @@ export class DiscardedKeys {
     this.#stores.push(...other.#stores.splice(0));
   }
 
+  /** Runs `release`, which releases forks, and frees all that they had kept. O(that). Unlike `step`, it may be called within a command. */
+  freeAtOnce(release: () => void): void {
+    const count = this.#stores.length;
+    release();
+    for (const keys of this.#stores.splice(count)) while (keys.discard());
+  }
+
   /** Frees some MB. False when nothing is left to do for now. To be called between commands. */
   step(): boolean {
     for (let left = smallCount; left > 0; left--) {

@@ -18,6 +18,7 @@
 import { Backoff } from "../../base/backoff.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { Config } from "../../config/config.ts";
@@ -44,6 +45,7 @@ export interface CompactorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly disk: Disk;
+  readonly memoryBudget: MemoryBudget;
   readonly files: NodeFiles;
   readonly replica: Replica;
   readonly space: DiskSpace;
@@ -345,12 +347,12 @@ export class Compactor {
   }
 
   *#make(making: Making, head: SnapshotHead): Task<void> {
-    const { clock, disk, replica } = this.#options;
+    const { clock, replica } = this.#options;
     const { keyspace } = replica.stateMachine;
     const chunks = head.kind === "checkpoint" ? checkpointChunks(keyspace) : pausingChunks(keyspace);
     let file: StateFile | null = null;
     try {
-      file = yield* writeStateFile({ clock, disk, keyspace, path: making.path, head, chunks });
+      file = yield* writeStateFile({ ...this.#options, keyspace, path: making.path, head, chunks });
       // A snapshot must not cover entries that the log could lose in a power cut.
       while (this.#storedIndex < making.toIndex) {
         replica.syncSoon();

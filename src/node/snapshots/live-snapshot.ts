@@ -1,12 +1,16 @@
 // Writes the state of a running node to a file, in steps between its other work. Commands continue meanwhile, and the file has the state at
 // its start. A million keys take 0.3 s of CPU time, plus memory for the keys and pages that change meanwhile.
+//
+// No allowance covers that memory, as the replicas write their snapshots at different times. So a node that runs out of it gives up the file.
 
 import type { Clock, Timer } from "../../base/clock.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
+import { beforeNextCopy, cancelBeforeNextCopy } from "../../values/pages/before-copy.ts";
 import { pageGrowth } from "../../values/pages/page.ts";
 import { CorruptValueError } from "../../base/corrupt-value.ts";
 
@@ -17,6 +21,7 @@ export type WriteFailure = CorruptValueError | DiskError | SnapshotFormatError |
 
 export interface LiveSnapshotOptions {
   readonly clock: Clock;
+  readonly memoryBudget: MemoryBudget;
   /** Between two entries. */
   readonly keyspace: Keyspace;
   /** Of the keyspace as it is when the first is asked for. An empty one is left out. */
@@ -24,8 +29,8 @@ export interface LiveSnapshotOptions {
   /** It is closed in the end. */
   readonly file: ChunkFile;
   /**
-   * Called once and later, unless the writing is cancelled: the file is complete and durable, the disk has failed, or the chunks could not
-   * be made.
+   * Called once and later, unless the writing is cancelled: the file is complete and durable, the disk has failed, the memory has run out,
+   * or the chunks could not be made.
    */
   readonly done: (result: SnapshotSize | WriteFailure) => void;
 }
@@ -40,6 +45,24 @@ const stepMsMax = 6;
 /** While the old values that are kept for the snapshot take more than this, and than this share of the data, each step takes its full time. */
 const keptBytesMin = 4 * 1024 * 1024;
 const keptShare = 0.05;
+/**
+ * A file is given up shortly before the memory reserve is used, because clients are closed then. These are shares of the reserve: what is
+ * still left before it at that point, and by how much the process has grown at least since the start of the file.
+ */
+const leftShare = 1 / 4;
+const grownShareMin = 1 / 4;
+/** To give up a file for which less was copied would not help. */
+const copiedBytesMin = 2 * 1024 * 1024;
+
+/** Like the other shortages of the system, it may be over at the next attempt. */
+class CopiesTooLargeError extends DiskError {
+  override readonly message: string =
+    "there is no memory for the old values of the data that changed while it was written";
+
+  constructor() {
+    super("write", "a snapshot", "ENOMEM");
+  }
+}
 
 /** One file that is being written. */
 export class LiveSnapshot {
@@ -47,9 +70,14 @@ export class LiveSnapshot {
   readonly #chunks: Generator<Uint8Array, void, undefined>;
   readonly #writer: ChunkFile;
   readonly #pageGrowthBytes = pageGrowth.bytes;
+  readonly #copiedBytes = pageGrowth.copiedBytes;
+  readonly #reserveShareMax: number;
+  readonly #stopWatchingMemory: () => void;
   #first: Uint8Array | null;
   #timer: Timer | null = null;
   #dueMs = 0;
+  #isStepping = false;
+  #isGivenUp = false;
   #isOver = false;
 
   /** Starts writing. */
@@ -58,6 +86,9 @@ export class LiveSnapshot {
     this.#writer = options.file;
     this.#chunks = options.chunks;
     this.#first = this.#chunks.next().value ?? null;
+    this.#reserveShareMax = Math.max(-leftShare, options.memoryBudget.usedReserveShare + grownShareMin);
+    const stop = options.memoryBudget.onShortage(() => beforeNextCopy(this.#giveUpIfShort));
+    this.#stopWatchingMemory = (): void => (stop(), cancelBeforeNextCopy(this.#giveUpIfShort));
     this.#rest();
   }
 
@@ -65,17 +96,44 @@ export class LiveSnapshot {
   cancel(): void {
     if (this.#isOver) return;
     this.#isOver = true;
+    this.#stopWatchingMemory();
     this.#timer?.cancel();
     this.#chunks.return();
     this.#writer.close();
   }
 
+  get #lacksMemory(): boolean {
+    const { keyspace, memoryBudget } = this.#options;
+    const copiedBytes = keyspace.keptBytes + pageGrowth.copiedBytes - this.#copiedBytes;
+    return memoryBudget.usedReserveShare > this.#reserveShareMax && copiedBytes >= copiedBytesMin;
+  }
+
+  /** It runs within a command, so it only frees memory, and the rest follows later. */
+  readonly #giveUpIfShort = (): void => {
+    const { clock, keyspace, memoryBudget } = this.#options;
+    if (this.#isStepping || !this.#lacksMemory) return;
+    if (memoryBudget.collectIfGrown() && !this.#lacksMemory) return;
+    this.#isGivenUp = true;
+    this.#stopWatchingMemory();
+    this.#timer?.cancel();
+    this.#timer = clock.after(0, () => this.#end(new CopiesTooLargeError()));
+    keyspace.freeKeptAtOnce(() => this.#chunks.return());
+    memoryBudget.collectGarbage(true);
+  };
+
   readonly #step = (): void => {
-    const { clock, keyspace } = this.#options;
+    this.#isStepping = true;
+    this.#writePieces();
+    this.#isStepping = false;
+  };
+
+  #writePieces(): void {
+    const { clock, keyspace, memoryBudget } = this.#options;
     const beganMs = clock.monotonicMs();
     const { residentBytes } = keyspace;
     const keptBytes = keyspace.keptBytes + Math.max(0, pageGrowth.bytes - this.#pageGrowthBytes);
     const isUrgent = keptBytes > Math.max(keptBytesMin, residentBytes * keptShare);
+    if (isUrgent) memoryBudget.check();
     const dueCount = Math.max(1, Math.min(Math.floor(beganMs - this.#dueMs), piecesPerStepMax));
     const pieces = isUrgent ? urgentPiecesMax : dueCount;
     try {
@@ -101,7 +159,7 @@ export class LiveSnapshot {
     }
     if (this.#writer.isSyncDue) this.#sync(this.#rest);
     else this.#rest();
-  };
+  }
 
   readonly #rest = (): void => {
     const { clock } = this.#options;
@@ -110,13 +168,14 @@ export class LiveSnapshot {
   };
 
   #finish(): void {
+    this.#stopWatchingMemory();
     const size = this.#writer.end();
     this.#sync(() => this.#end(size));
   }
 
   #sync(then: () => void): void {
     this.#writer.syncInBackground((error) => {
-      if (this.#isOver) return;
+      if (this.#isOver || this.#isGivenUp) return;
       if (error === null) then();
       else this.#end(error);
     });

@@ -207,7 +207,7 @@ export class SnapshotExchange implements SnapshotHost {
       const head = { point, membership, owner, ...(isCheckpoint && { kind: "checkpoint" as const }) };
       const chunks = mergedChunks(reader, keyspace, isCheckpoint);
       path = files.snapshots.newPath("merged");
-      const merged = yield* writeStateFile({ clock, disk, keyspace, path, head, chunks });
+      const merged = yield* writeStateFile({ ...this.#options, keyspace, path, head, chunks });
       const result = { path, file: { close: () => undefined }, merged };
       path = "";
       this.#discard(received);

@@ -11,6 +11,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { type Random, randomHex } from "../../base/random.ts";
 import type { Logger } from "../../base/logger.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { errors } from "../../resp/errors.ts";
@@ -46,6 +47,7 @@ export interface SnapshotLendingOptions {
   readonly logger: Logger;
   readonly random: Random;
   readonly disk: Disk;
+  readonly memoryBudget: MemoryBudget;
   readonly commands: CommandTable;
   readonly files: NodeFiles;
   readonly member: LendingMember;
@@ -225,7 +227,7 @@ export class SnapshotLending {
       };
       const chunks = writeRdb(keyspace, { nowMs: keyspace.clockMs, usedMemoryBytes: keyspace.dataBytes });
       const file = new RdbFile(disk, path);
-      this.#job = { path, snapshot: new LiveSnapshot({ clock, keyspace, chunks, file, done }) };
+      this.#job = { path, snapshot: new LiveSnapshot({ ...this.#options, keyspace, chunks, file, done }) };
     });
   }
 

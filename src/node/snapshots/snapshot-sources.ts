@@ -5,6 +5,7 @@
 import { Backoff } from "../../base/backoff.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
 import { applyStateOf } from "../../commands/raft/halt.ts";
 import type { Config } from "../../config/config.ts";
@@ -40,6 +41,7 @@ export interface SnapshotSourcesOptions extends CallingNode {
   readonly config: Config;
   readonly logger: Logger;
   readonly disk: Disk;
+  readonly memoryBudget: MemoryBudget;
   readonly files: NodeFiles;
   readonly member: {
     readonly compactor: Compactor;
@@ -174,11 +176,11 @@ export class SnapshotSources {
 
   /** A source in a file without a name, or why it could not be written. */
   *#written(keyspace: Keyspace, head: SnapshotHead, chunks: Chunks): Task<SnapshotSource | string> {
-    const { clock, disk, files } = this.#options;
+    const { disk, files } = this.#options;
     let path = "";
     try {
       path = files.snapshots.newPath(head.kind!);
-      const { size } = yield* writeStateFile({ clock, disk, keyspace, path, head, chunks });
+      const { size } = yield* writeStateFile({ ...this.#options, keyspace, path, head, chunks });
       return sourceOf({ point: head.point, size, file: disk.open(path) }, path);
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof StorageError)) throw error;

@@ -8,6 +8,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { callback, type Task } from "../../base/task.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
@@ -32,6 +33,7 @@ import { CorruptValueError } from "../../base/corrupt-value.ts";
 export interface StateFileOptions {
   readonly clock: Clock;
   readonly disk: Disk;
+  readonly memoryBudget: MemoryBudget;
   /** Between two entries. */
   readonly keyspace: Keyspace;
   readonly path: string;
@@ -142,12 +144,13 @@ function* writeVerified(options: StateFileOptions): Task<SnapshotSize> {
   return size;
 }
 
-function* write({ chunks, clock, disk, head, keyspace, path }: StateFileOptions): Task<SnapshotSize> {
+function* write(options: StateFileOptions): Task<SnapshotSize> {
+  const { disk, head, path } = options;
   const file = new SnapshotWriter(disk, path, head);
   let ended: ((result: SnapshotSize | Error) => void) | null = null;
   let job: LiveSnapshot | null = null;
   try {
-    job = new LiveSnapshot({ clock, keyspace, chunks, file, done: (result) => ended!(result) });
+    job = new LiveSnapshot({ ...options, file, done: (result) => ended!(result) });
     const result = yield* callback<SnapshotSize | Error>((done) => (ended = done));
     if (result instanceof Error) throw result;
     return result;

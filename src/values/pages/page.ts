@@ -4,6 +4,7 @@
 // Any use of a page may move other pages to disk. So the result of `write` is valid only until another page is read, written or added.
 // The result of `read` stays valid until the value changes, but it is not to be kept across a pause.
 
+import { announceCopy } from "./before-copy.ts";
 import { copyOfData, keepAsSpare } from "./spare-data.ts";
 
 export type PageData = Buffer | Int32Array | string;
@@ -35,8 +36,8 @@ export const pageClock = { now: 0, mask: 0x3fff_ffff };
 const readAheadBytes = 128 * 1024;
 const readAheadPagesMax = 32;
 
-/** For pages without a pager, in this process: the bytes of those that were copied because they were shared, less those that were freed. */
-export const pageGrowth = { bytes: 0 };
+/** The pages of this process that were copied because they were shared. `bytes` has only those without a pager, less those that were freed. */
+export const pageGrowth = { bytes: 0, copiedBytes: 0 };
 
 /** Made by `pageOf`, or by a tier for a page that is on disk. */
 export class Page<Data extends PageData = PageData> {
@@ -97,6 +98,7 @@ export class Page<Data extends PageData = PageData> {
 
   /** For a holder that is about to change the page: the page itself if it has no other, or else a copy, which the holder has instead. */
   own(): Page<Data> {
+    if (this.holders > 1) announceCopy();
     if (this.holders === 1) return this;
     const { count, data, form, length } = this;
     const copy = new Page(
@@ -107,6 +109,7 @@ export class Page<Data extends PageData = PageData> {
     );
     this.holders--;
     copy.stored = this.stored;
+    pageGrowth.copiedBytes += length;
     if (this.pager === null) pageGrowth.bytes += length;
     else this.pager.add(copy);
     return copy;

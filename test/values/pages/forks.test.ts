@@ -6,6 +6,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
+import { beforeNextCopy, cancelBeforeNextCopy } from "../../../src/values/pages/before-copy.ts";
 import { CommandHarness } from "../../commands/harness.ts";
 import { largeValueCall, largeValueTypes } from "../../support/large-value-calls.ts";
 import { long, sized } from "../../support/long-tests.ts";
@@ -44,6 +45,20 @@ function copyFully(h, from, to) {
 
 const finish = ({ chunks, digest, rest }) => expect(stateDigest(loaded([...chunks, ...rest]))).toBe(digest);
 
+/** Runs `command` during a snapshot, which is given up before one of the first copies for it. */
+function givingUpSnapshot(keyspace, random, command) {
+  const chunks = keyspaceChunks(keyspace);
+  for (let left = random.below(3); left >= 0; left--) chunks.next();
+  let copiesLeft = random.below(6);
+  const giveUp = () =>
+    copiesLeft-- > 0 ? beforeNextCopy(giveUp) : keyspace.freeKeptAtOnce(() => chunks.return());
+  beforeNextCopy(giveUp);
+  const reply = command();
+  cancelBeforeNextCopy(giveUp);
+  chunks.return();
+  return reply;
+}
+
 function compare(type, budgets) {
   const random = new SeededRandom(seed);
   const [forking, copying] = [new CommandHarness(), new CommandHarness()];
@@ -63,7 +78,9 @@ function compare(type, budgets) {
     const expected = args[0] === "COPY" ? copyFully(copying, key, other) : copying.runArgs(args);
     // Its fork leaves buffers for the next copies.
     const savepoint = random.below(2) === 0 ? forking.keyspace.beginSavepoint() : null;
-    expect([step, args[0], forking.runArgs(args)]).toEqual([step, args[0], expected]);
+    const run = () => forking.runArgs(args);
+    const reply = random.below(3) === 0 ? givingUpSnapshot(forking.keyspace, random, run) : run();
+    expect([step, args[0], reply]).toEqual([step, args[0], expected]);
     savepoint?.release();
     expect(forking.keyspace.dataBytes).toBe(copying.keyspace.dataBytes);
     for (const { chunks, rest } of snapshots) if (random.below(4) === 0) chunks.push(...nextOf(rest));
@@ -101,6 +118,8 @@ describe.each(largeValueTypes)(`a value of type %s (SEED=${seed})`, (type) => {
     withTinyPages(() => {
       const { forking, parts } = compare(type, [1, 1, 5000, 50_000, Infinity]);
       const { keyspace } = forking;
+      // A tier that returns its values to memory has a fork of one of them.
+      if (parts.tier.budgetBytes === Infinity) while (parts.tier.step());
       const { reads, scanReads } = parts.directory.counters;
       expect([reads + scanReads > 0, strayPageCount(keyspace)]).toEqual([true, 0]);
       forking.runArgs(["FLUSHALL"]);

@@ -22,7 +22,7 @@
 
 import type { Arguments, GivenArguments } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
-import { ByteRange, type ByteString, writeBytes } from "../base/byte-range.ts";
+import { ByteRange, type ByteString, uint32At, writeBytes } from "../base/byte-range.ts";
 import type { LogIndex, Term } from "../raft/types.ts";
 
 /** What a gateway confirms itself before it uses the reply to a read. */
@@ -184,9 +184,14 @@ function argumentsAt(head: Uint8Array): number {
   return userAt + 2 + (head[userAt] ?? 0) + 256 * (head[userAt + 1] ?? 0);
 }
 
-/** Whether `head` has all of a request up to its arguments. */
+/** Whether `head` has all of a request up to its count of arguments. */
 export function beginsRequest(head: Uint8Array): boolean {
-  return argumentsAt(head) <= head.length;
+  return argumentsAt(head) + 4 <= head.length;
+}
+
+/** Only if `beginsRequest(head)`. */
+export function argumentCountOf(head: Uint8Array): number {
+  return uint32At(head, argumentsAt(head));
 }
 
 /** The request in the place of the one that begins with `head`. */

@@ -152,19 +152,52 @@ test.each([
   );
 });
 
-test.each([0, 5])("PartReceiver keeps only the head of a request of term %d that does not fit", (term) => {
+/** The request that a receiver passes on, if its process has `spareBytesAt(share)` left when that share of the parts has come. */
+function receivedRequest(request, spareBytesAt) {
   const batch = new ProxyBatch();
-  batch.request({ ...proxyRequest(7), term, user: "alice", args: ["SET", "k", "v".repeat(2 * megabyte)] });
+  batch.request({ ...proxyRequest(7), ...request });
   const whole = batch.take();
-  const receiver = new PartReceiver(8 * megabyte, "requests", { take: () => false, spareBytes: 100 });
+  const memory = { spareBytes: 0, take: (bytes) => bytes <= memory.spareBytes };
+  const receiver = new PartReceiver(8 * megabyte, "requests", memory);
   let message = null;
-  for (let at = 0; at < whole.length; at += 100_000)
+  for (let at = 0; at < whole.length; at += 100_000) {
+    memory.spareBytes = spareBytesAt(at / whole.length);
     message = receiver.take({ fields: [1, at, whole.length, 1], body: whole.subarray(at, at + 100_000) });
+  }
   const items = [];
   decodeRequests(message.fields, message.body).forEach((item) =>
-    items.push([item.requestId, item.term, item.user, stringsOf(item.args)]),
+    items.push({ ...item, args: stringsOf(item.args) }),
   );
-  expect(items).toEqual([[7, term, "alice", ["raft.dropped", String(2 * whole.length), "100"]]]);
+  expect(items).toHaveLength(1);
+  return items[0];
+}
+
+const largeSet = ["SET", "k", "v".repeat(2 * megabyte)];
+
+test.each([0, 5])("PartReceiver keeps only the head of a request of term %d that does not fit", (term) => {
+  const request = receivedRequest({ term, user: "alice", args: largeSet }, () => 100);
+  expect(request).toMatchObject({ requestId: 7, term, user: "alice" });
+  expect(request.args).toEqual(["raft.dropped", expect.any(String), "100"]);
+  expect(Number(request.args[1])).toBeWithin(4 * megabyte, 4 * megabyte + 1000);
+});
+
+test.each([
+  [3, "SET"],
+  [1, "raft.dropped"],
+])("PartReceiver passes on a request of 2 MB with %d MB left for its copy as %s", (leftMegabytes, name) => {
+  const request = receivedRequest(
+    { args: largeSet },
+    (share) => (share === 0 ? 5 : leftMegabytes) * megabyte,
+  );
+  expect(request.args[0]).toBe(name);
+});
+
+test.each([
+  [40, "DEL"],
+  [10, "raft.dropped"],
+])("PartReceiver passes on 200,000 short arguments with %d MB left as %s", (leftMegabytes, name) => {
+  const args = ["DEL", ...Array.from({ length: 200_000 }, () => "key")];
+  expect(receivedRequest({ args }, () => leftMegabytes * megabyte).args[0]).toBe(name);
 });
 
 test("FlowWindow shrinks when the memory runs short", () => {

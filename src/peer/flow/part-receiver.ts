@@ -6,20 +6,36 @@ import { FieldReader } from "../header-codec.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
-import { beginsReply, beginsRequest, droppedReplyOf, droppedRequestOf } from "../proxy-codec.ts";
+import {
+  argumentCountOf,
+  beginsReply,
+  beginsRequest,
+  droppedReplyOf,
+  droppedRequestOf,
+} from "../proxy-codec.ts";
 import { pushesId } from "./part-sender.ts";
 
 /** A smaller message is never dropped. */
 const droppedBytesMin = 1024 * 1024;
 
-/** The arguments of a large request become strings before the leader decides about it. */
+/** What an argument takes beside its bytes. About 65 were measured; a request that a client sends directly is charged this too. */
+const argumentOverheadBytes = 96;
+
+/** The arguments of a large request become strings before the leader decides about it. A reply is not copied. */
 const kinds = {
-  requests: { begins: beginsRequest, inPlaceOf: droppedRequestOf, copyCount: 2 },
-  replies: { begins: beginsReply, inPlaceOf: droppedReplyOf, copyCount: 1 },
+  requests: {
+    begins: beginsRequest,
+    inPlaceOf: droppedRequestOf,
+    copyBytesOf: (head: Uint8Array, sizeBytes: number): number =>
+      sizeBytes + argumentCountOf(head) * argumentOverheadBytes,
+  },
+  replies: { begins: beginsReply, inPlaceOf: droppedReplyOf, copyBytesOf: (): number => 0 },
 } as const;
 
 interface BegunMessage {
   readonly sizeBytes: number;
+  /** What a droppable one needs in addition once it is complete. */
+  readonly copyBytes: number;
   /** Of a dropped one: the item in its place. */
   bytes: Uint8Array;
   filled: number;
@@ -73,35 +89,36 @@ export class PartReceiver {
 
   #begin(head: Uint8Array, sizeBytes: number, isOfOneCommand: boolean): BegunMessage {
     const memory = this.#memory;
-    const { begins, copyCount, inPlaceOf } = this.#kind;
+    const { begins, copyBytesOf, inPlaceOf } = this.#kind;
     const mayDrop = isOfOneCommand && sizeBytes >= droppedBytesMin && begins(head);
-    if (mayDrop && !memory.take(sizeBytes * copyCount))
-      return {
-        sizeBytes,
-        filled: 0,
-        state: "dropped",
-        bytes: inPlaceOf(head, sizeBytes * copyCount, memory.spareBytes),
-      };
+    const copyBytes = mayDrop ? copyBytesOf(head, sizeBytes) : 0;
+    const fits = !mayDrop || memory.take(sizeBytes + copyBytes);
+    const bytes = fits
+      ? newLastingBytes(sizeBytes)
+      : inPlaceOf(head, sizeBytes + copyBytes, memory.spareBytes);
     return {
       sizeBytes,
+      copyBytes,
+      bytes,
       filled: 0,
-      state: mayDrop ? "droppable" : "needed",
-      bytes: newLastingBytes(sizeBytes),
+      state: !fits ? "dropped" : mayDrop ? "droppable" : "needed",
     };
   }
 
-  /** The system provides the memory of a message as it is written to, and others may have taken it by then. */
+  /** The system provides the memory of a message and of its copy as they are written to. Garbage or others may have taken it by then. */
   #fill(message: BegunMessage, part: Uint8Array): void {
-    const { bytes, filled, sizeBytes, state } = message;
+    const { bytes, copyBytes, filled, sizeBytes, state } = message;
     message.filled += part.length;
     if (state !== "dropped") bytes.set(part, filled);
     if (state === "needed") return;
     // The part, and the reads from the socket that it was made of.
     recordGarbage(2 * part.length);
     const memory = this.#memory;
-    if (memory.take(2 * part.length) || state === "dropped" || message.filled === sizeBytes) return;
+    const hasMemory = memory.take(2 * part.length);
+    if (state === "dropped") return;
+    if (message.filled < sizeBytes ? hasMemory : copyBytes === 0 || memory.take(copyBytes)) return;
     message.state = "dropped";
-    message.bytes = this.#kind.inPlaceOf(bytes, sizeBytes, filled + memory.spareBytes);
+    message.bytes = this.#kind.inPlaceOf(bytes, sizeBytes + copyBytes, filled + memory.spareBytes);
     freeBytes(bytes);
   }
 

@@ -212,12 +212,14 @@ onSmallMachines(
         ["INCR", "a"],
       ]);
       expect(replies).toEqual(["OK", expect.stringMatching(/^-OOM /), 2]);
+      expect(await client.ask("DEL", ...range(200_000, String), "a")).toBe(1);
+      const manyArguments = 20_000 * megabytes;
+      client.send(
+        Buffer.from(`*${manyArguments + 1}\r\n$3\r\nDEL\r\n${"$2\r\nab\r\n".repeat(manyArguments)}`),
+      );
+      expect((await client.next()).text).toStartWith("OOM command needs");
     }
     const client = await site.leader.connect();
-    expect(await client.ask("DEL", ...range(100_000, String), "a")).toBe(1);
-    const manyArguments = 20_000 * megabytes;
-    client.send(Buffer.from(`*${manyArguments + 1}\r\n$3\r\nDEL\r\n${"$2\r\nab\r\n".repeat(manyArguments)}`));
-    expect((await client.next()).text).toStartWith("OOM command needs");
     await client.ask("MULTI");
     const value = "v".repeat(50_000);
     for (let at = 0; at < megabytes / 4; at++) await client.askAll(range(100, () => ["SET", "a", value]));

@@ -116,10 +116,13 @@ for (const [name, layout] of Object.entries(layouts)) {
     layout,
     async (site) => {
       const listMegabytes = 255;
-      await pushList(site.client, "events", listMegabytes);
-      const reply = await site.client.ask("LRANGE", "events", "0", "-1");
+      // In the first shard, whose leader is compared below. That of another shard on the machine may hand over: the reply does not follow it.
+      const key = "{b}events";
+      await pushList(site.client, key, listMegabytes);
+      expect(await site.leader.ask("INFO", "keyspace", "raft_general")).toContain("db0:keys=1,");
+      const reply = await site.client.ask("LRANGE", key, "0", "-1");
       if (!isOom(reply)) expect(reply.length).toBe(1024 * listMegabytes);
-      expect(await site.client.ask("LLEN", "events")).toBe(1024 * listMegabytes);
+      expect(await site.client.ask("LLEN", key)).toBe(1024 * listMegabytes);
       const isAccepted = async () => (await site.client.ask("SET", "after", "v")) === "OK";
       await until("the memory of the reply is free again", isAccepted, { stallMs: 10_000 });
       expect(await site.cluster.leader()).toBe(site.leader);

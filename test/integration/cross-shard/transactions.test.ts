@@ -19,7 +19,8 @@ async function readsWriteNoEntry({ shards, client }) {
   const indexes = () => Promise.all(leaders.map((node) => node.field("current_index")));
   await until("the last entries of that write and of the migrations", async () => {
     const earlier = await indexes();
-    await Bun.sleep(200);
+    // A migration that has given up its slots may wait 200 ms before it frees them.
+    await Bun.sleep(1000);
     return String(await indexes()) === String(earlier);
   });
   const before = await indexes();

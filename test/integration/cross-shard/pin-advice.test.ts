@@ -20,24 +20,24 @@ async function refusedScript(place, bytes) {
   return { call, client, pin: ["CLUSTER", "PINPREFIX", prefix], shards };
 }
 
-/** The first reply that is not TRYAGAIN: a migration goes on for a moment after its slots have changed their owner. */
-function finalReply(client, command) {
+/** Repeats the pipeline while it begins with TRYAGAIN: a migration goes on for a moment after its slots have changed their owner. */
+function finalReplies(client, commands) {
   return until("the migrations have ended", async () => {
-    const reply = await client.ask(...command);
-    return !reply.startsWith("-TRYAGAIN ") && reply;
+    const replies = await client.askAll(commands);
+    return !replies[0].startsWith("-TRYAGAIN ") && replies;
   });
 }
 
 long(scenario)("the proposed pin covers the declared key too", async (place) => {
   const { call, client, pin } = await refusedScript(place, 17e6);
-  expect(await finalReply(client, pin)).toBe("OK");
-  expect(await client.askAll([call, ["GET", "tasks"]])).toEqual([34e6, "1"]);
+  expect(await finalReplies(client, [pin, call, ["GET", "tasks"]])).toEqual(["OK", 34e6, "1"]);
 });
 
 longest(scenario)("a pin of too much data is accepted after the proposed migrations", async (place) => {
   const { call, client, pin, shards } = await refusedScript(place, 68e6);
   const advice = /leader of shard (\w+) for each of the slots ([\d ]+)$/;
-  const [, shardId, slots] = advice.exec(await finalReply(client, pin));
+  const [refusal] = await finalReplies(client, [pin]);
+  const [, shardId, slots] = advice.exec(refusal);
   const infos = await Promise.all(shards.nodes.map((node) => node.ask("INFO", "raft")));
   const leader = shards.nodes[infos.findIndex((info) => info.includes(`dbid:${shardId}`))];
   for (const slot of slots.split(" "))

@@ -5,18 +5,26 @@
 //   a merged sibling that never had slots      gets an even share of the slots, once: later migrations by an operator are not undone
 //   a machine with more leaders than another   transfers one leadership, when the leaders are stable and no slot migrates
 //
-// Progress is in the logs of the shards, so a new leader continues from there. Every step is idempotent.
+// Progress is in the logs of the shards, so a new leader continues from there. Every step is idempotent. A share may come from several
+// shards, of which some are down or refuse, so a setting marks it as pending until all of them have begun to migrate their parts.
 
 import type { Logger } from "../base/logger.ts";
 import type { Timer } from "../base/clock.ts";
 import { type Introduction, introductionIn } from "../commands/raft/introduction.ts";
 import { slotSizesCommand, slotSizesIn } from "../commands/raft/slot-sizes.ts";
+import { settingsArgs, settingsCommand } from "../commands/server/settings.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { askAs, type LeadingMember, ownClientOf } from "../engine/requests/own-call.ts";
 import type { NodeCall } from "../calls/node-call.ts";
 import type { RemoteAnswer } from "../calls/resp-client.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
-import { firstShares, type ShareLimit, type SlotShare } from "../shard-state/first-shares.ts";
+import {
+  firstShares,
+  pendingShareSettingOf,
+  type ShareLimit,
+  type SlotShare,
+} from "../shard-state/first-shares.ts";
 import { type Handover, type LedShard, nextHandover } from "../shard-state/leader-places.ts";
 import { addressParts } from "../shard-state/remote-shard.ts";
 import type { Shard } from "../shard-state/shard.ts";
@@ -26,10 +34,10 @@ import { gossipOfMember, type ShardGossipOptions } from "./shard-gossip.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 import { nameIn } from "../shard-state/views/node-view.ts";
 
-export interface SiblingShardsOptions extends Pick<ShardEnvironment, "clock" | "config"> {
+export interface SiblingShardsOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
   readonly logger: Logger;
   readonly calls: ShardCalls;
-  readonly member: ShardGossipOptions["member"];
+  readonly member: LeadingMember & ShardGossipOptions["member"];
   readonly siblings: Siblings | null;
 }
 
@@ -102,7 +110,7 @@ export class SiblingShards {
       this.#offered.clear();
     }
     if (member.disposition !== "serve" || own === undefined) return this.#again();
-    if (this.#isSettled) {
+    if (this.#isSettled && this.#pending.length === 0) {
       this.#spreadLeaders();
       return this.#again();
     }
@@ -172,19 +180,36 @@ export class SiblingShards {
         });
         // This shard has given up its slots if it had no keys and the first sibling had some.
         if (this.#shard?.isNewcomer === true) confirmed.unshift(this.#shard.id);
-        if (confirmed.length > 0)
-          return this.#measure((limit) => this.#share(confirmed, siblingCount, limit));
-        this.#isSettled = newcomers.length === 0 && merged.length === siblingCount;
-        this.#again();
+        this.#isSettled =
+          confirmed.length + newcomers.length + this.#pending.length === 0 && merged.length === siblingCount;
+        this.#markPending(confirmed, () => {
+          if (this.#pending.length === 0) this.#again();
+          else this.#measure((limit) => this.#share(siblingCount, limit));
+        });
       },
     );
+  }
+
+  /** Marks the shares of the newcomers that have not been offered any slots. */
+  #markPending(newcomers: readonly ShardId[], done: () => void): void {
+    for (const { target } of this.#shard?.outgoingMigrations.values() ?? []) this.#offered.add(target);
+    const pending = this.#pending;
+    const unmarked = newcomers.filter(
+      (id) =>
+        !this.#offered.has(id) && !pending.includes(id) && this.#ledShards.some((known) => known.id === id),
+    );
+    if (unmarked.length === 0) return done();
+    this.#write(settingsArgs(unmarked.flatMap((id) => [pendingShareSettingOf(id), "yes"])), () => {
+      this.#options.logger.notice(`Migrating initial slots to shards: ${unmarked.join(", ")}`);
+      done();
+    });
   }
 
   /** With maxmemory, asks all shards for the sizes of their slots. The slots of a build that cannot tell count as empty. */
   #measure(done: (limit?: ShareLimit) => void): void {
     const { keyspace } = this.#options.member.replica.stateMachine;
     if (keyspace.limits.memoryBytes === 0) return done();
-    // The shards that are getting their slots are still newcomers, and are not worth a visit of all keys at each poll.
+    // The sizes change while slots migrate.
     if ((this.#shard?.outgoingMigrations.size ?? 0) > 0) return this.#again();
     const leaders = this.#ledShards.map(({ nodes }) => addressParts(nodes[0]?.address ?? ""));
     this.#askAll(
@@ -200,29 +225,39 @@ export class SiblingShards {
     );
   }
 
-  /** Starts migrations of slots to shards that never had any. */
-  #share(newcomers: readonly ShardId[], siblingCount: number, limit?: ShareLimit): void {
+  /**
+   * Starts the migrations that the pending shares lack. Those that another shard has begun are not known here. It refuses to migrate the
+   * same slots again, and its gossip corrects a later attempt.
+   */
+  #share(siblingCount: number, limit?: ShareLimit): void {
     const shard = this.#shard;
     const shards = this.#ledShards;
-    if (shard === null) return this.#again();
-    for (const { target } of shard.outgoingMigrations.values()) this.#offered.add(target);
-    const waiting = newcomers.filter(
-      (id) => !this.#offered.has(id) && shards.some((known) => known.id === id),
-    );
+    const pending = this.#pending;
+    if (shard === null || pending.length === 0) return this.#again();
     const shardCount = Math.max(shards.length, siblingCount + 1);
-    const shares = firstShares((slot) => ownerAfterMigrations(shard, slot), waiting, shardCount, limit);
+    const shares = firstShares((slot) => ownerAfterMigrations(shard, slot), pending, shardCount, limit);
     const bySource = Map.groupBy(shares, ({ source }) => source);
     const migrations = [...bySource].map(([source, given]) => ({
       address: addressParts(leaderOf(shards, source)?.address ?? ""),
       args: ["CLUSTER", "MIGRATESLOTS", ...given.flatMap((share) => migrationArgs(shards, share))],
     }));
-    if (migrations.length > 0)
-      this.#options.logger.notice(`Migrating initial slots to shards: ${waiting.join(", ")}`);
     this.#askAll(migrations, (answers) => {
       for (const answer of answers) this.#logFailure("Could not distribute slots to the shards", answer);
-      if (answers.every((answer) => answer?.kind === "simple"))
-        for (const id of waiting) this.#offered.add(id);
-      this.#again();
+      if (answers.some((answer) => answer?.kind !== "simple")) return this.#again();
+      for (const id of pending) this.#offered.add(id);
+      this.#write([settingsCommand.name, "RESET", ...pending.map(pendingShareSettingOf)], () =>
+        this.#again(),
+      );
+    });
+  }
+
+  /** Writes to this shard's log. If that fails, the next poll is scheduled in place of `done`. */
+  #write(args: readonly string[], done: () => void): void {
+    const { clock, commands, member } = this.#options;
+    if (this.#timer === null) return;
+    askAs(ownClientOf(member), commands, { args, dbIndex: 0 }, (answer) => {
+      this.#logFailure("Could not record the shares of new shards", answer);
+      clock.endOfTurn(answer.kind === "error" ? () => this.#again() : done);
     });
   }
 
@@ -262,6 +297,12 @@ export class SiblingShards {
 
   get #shard(): Shard | null {
     return this.#options.member.replica.stateMachine.keyspace.shard;
+  }
+
+  /** The shards whose shares are pending. */
+  get #pending(): readonly ShardId[] {
+    const { settings } = this.#options.member.replica.stateMachine.keyspace;
+    return this.#ledShards.map(({ id }) => id).filter((id) => settings.has(pendingShareSettingOf(id)));
   }
 
   /** All shards of the cluster, this one first. */

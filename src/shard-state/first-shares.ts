@@ -18,8 +18,13 @@ export interface ShareLimit {
 
 const noLimit: ShareLimit = { bytesMax: Infinity, bytesOf: () => 0 };
 
+/** The name of a setting of the first shard, which exists until every source has begun to migrate its part of the share of shard `id`. */
+export function pendingShareSettingOf(id: ShardId): string {
+  return `pending-share:${id}`;
+}
+
 /**
- * Gives each of `newcomers` up to 1/`shardCount` of all slots, taking the highest slots of the shards that own the most. A shard
+ * Fills each of `newcomers` up to 1/`shardCount` of all slots, taking the highest slots of the shards that own the most. A shard
  * that owns no more than its share gives none. Slots without a known owner are left out, and so are those that would exceed the `limit`.
  */
 export function firstShares(
@@ -42,8 +47,10 @@ export function firstShares(
     const offering = new Map(owned);
     /** How many of a source's highest slots do not fit. */
     const skipped = new Map<ShardId, number>();
-    let freeBytes = Math.max(0, limit.bytesMax);
-    for (let count = 0; count < shareSize;) {
+    const received = owned.get(target) ?? [];
+    const receivedBytes = received.reduce((sum, slot) => sum + limit.bytesOf(slot), 0);
+    let freeBytes = Math.max(0, limit.bytesMax - receivedBytes);
+    for (let count = received.length; count < shareSize;) {
       const [source, slots] = richest(offering);
       if (slots.length <= shareSize) break;
       let at = slots.length - 1 - (skipped.get(source) ?? 0);

@@ -37,3 +37,14 @@ test("a slot that would take a newcomer over its limit stays where it is", () =>
   const shares = firstShares((slot) => (slot < slotCount / 2 ? "a" : "b"), ["c"], 4, limit);
   expect(shares.map(({ slots }) => formatSlots(slots))).toEqual(["6144-8191", "14335-15999,16001-16383"]);
 });
+
+function ownerAfterOnePart(slot: number): string {
+  return slot < 5461 ? "a" : slot < 8192 ? "c" : "b";
+}
+
+test("a shard that has a part of its share gets the rest, within what is left of its limit", () => {
+  expect(sharesOf(ownerAfterOnePart, ["c"], 3)).toEqual(["b → c: 13654-16383"]);
+  const limit = { bytesMax: 20, bytesOf: (slot) => (slot === 8000 || slot === 16_000 ? 14 : 0) };
+  const shares = firstShares(ownerAfterOnePart, ["c"], 3, limit);
+  expect(shares.map(({ slots }) => formatSlots(slots))).toEqual(["13653-15999,16001-16383"]);
+});

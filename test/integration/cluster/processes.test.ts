@@ -90,6 +90,28 @@ scenario("one line runs several shards, and more when it says so", async (place)
   expect(fewer).toMatchObject({ status: 3, errors: expect.stringContaining("shard-3 has data of a shard") });
 });
 
+scenario("a new shard gets the slots of a shard that was down, also after a restart", async (place) => {
+  const first = freePortRow(3);
+  const flags = ["--init", "--requirepass", password];
+  const env = { VLOT_CLUSTER_PASSWORD: password };
+  const host = new VlotProcess(place, { name: "m1", port: first, password, flags, env });
+  await host.start(["--processes", "2"]);
+  await until("two halves", async () => (await slotCounts([first, first + 1])) === "8192,8192");
+  expect(await host.stop()).toBe(0);
+
+  // The second shard cannot start while its port is taken.
+  const stranger = new VlotProcess(place, { name: "x", port: first + 1, password, flags });
+  await stranger.start();
+  await host.start(["--processes", "3"]);
+  await until("the first part", async () => (await slotCounts([first, first + 2])) === "5461,2731");
+  expect(await host.stop()).toBe(0);
+  await stranger.stop();
+
+  await host.start(["--processes", "3"]);
+  const ports = [first, first + 1, first + 2];
+  await until("three thirds", async () => (await slotCounts(ports)) === "5461,5462,5461");
+});
+
 scenario("shards that cannot log in to each other say why, and commands wait for them", async (place) => {
   const calls = ["SET a 1", "MSET b 1 c 1", "KEYS x*"].map((line) => line.split(" "));
   const port = freePortRow(2);

@@ -3,7 +3,7 @@
 //
 //   available  what the machine and the cgroups can still give to this process (platform/linux/available-memory.ts)
 //   margin     what is kept for writes under way, snapshots and garbage: 64 MB and a sixteenth of the memory in use, at most a seventh of the limit
-//   reusable   what deletions have freed within the process, and the allocator has not returned to the system
+//   reusable   what deletions have freed within the process, and the allocator has not returned to the system (reusable-memory.ts)
 //   slack      available + reusable - margin, where requests in flight use the margin first. Below 0 the memory is *nearly full*,
 //              and the data must not grow.
 //
@@ -15,6 +15,7 @@ import { type MemoryBudget, reserveShare } from "../../base/memory-budget.ts";
 import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import type { Config } from "../../config/config.ts";
 import type { Replica } from "../replica/replica.ts";
+import { ReusableMemory } from "./reusable-memory.ts";
 
 export interface MemorySpaceOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -23,12 +24,6 @@ export interface MemorySpaceOptions {
   readonly memoryBudget: MemoryBudget;
   /** Not used before `tick`. */
   readonly member: { readonly replica: Replica };
-}
-
-/** The size of the data in memory, and that of the process. */
-interface Sizes {
-  readonly dataBytes: number;
-  readonly processBytes: number;
 }
 
 const megabyte = 1024 * 1024;
@@ -68,13 +63,12 @@ export class MemorySpace {
   amplification = 1;
   readonly #options: MemorySpaceOptions;
   readonly #isOn: () => boolean;
+  readonly #reusable = new ReusableMemory();
   #measuredMs = -Infinity;
   /** Whether anything has happened since the last measurement of the system. */
   #isStale = true;
   #sampledMs = -Infinity;
   #sampled = { index: 0, dataBytes: 0, processBytes: 0 };
-  /** When the data were largest while the memory was last nearly full; null once the process has shrunk. */
-  #fullest: Sizes | null = null;
   /** `MemoryBudget.spareBytes` with what is reusable, and the size of the data when that was computed. */
   #spareBytes = Infinity;
   #dataBytes = 0;
@@ -205,7 +199,8 @@ export class MemorySpace {
     const availableBytes = memoryBudget.availableBytes - (processBytes - memoryBudget.processBytes);
     this.marginBytes = marginBytes;
     this.keptBytes = marginBytes * (1 - reserveShare - (limits.memoryBytes === 0 ? 0 : maxmemoryShare));
-    this.reusableBytes = this.#reusableBytesAt(residentBytes);
+    const sizes = { dataBytes: residentBytes, processBytes };
+    this.reusableBytes = this.#reusable.bytesAt(sizes, marginBytes * (1 - reserveShare));
     this.#spareBytes = availableBytes + this.reusableBytes - marginBytes * reserveShare;
     this.#dataBytes = dataBytes;
     this.#recordSize();
@@ -217,22 +212,10 @@ export class MemorySpace {
     const isClose = !wasNearlyFull && slackBytes < 2 * this.transientBytes;
     if (isClose && memoryBudget.collectIfGrown(slackBytes >= 0)) return this.#measure();
     this.isNearlyFull = slackBytes < (wasNearlyFull ? marginBytes / 16 : 0);
-    if (this.isNearlyFull) this.#recordFullest(residentBytes, wasNearlyFull ? this.#fullest : null);
+    if (this.isNearlyFull) this.#reusable.recordFull(sizes, wasNearlyFull);
     if (this.isNearlyFull) this.growthBytes = 0;
     else if (slackBytes > slackBytesMax) this.growthBytes = Infinity;
     else this.growthBytes = Math.floor(this.#spareBytes);
-  }
-
-  /** Zeros and copies add to the data without taking memory, so deleting them frees none. */
-  #recordFullest(dataBytes: number, before: Sizes | null): void {
-    const { processBytes } = this;
-    if (before !== null && dataBytes <= before.dataBytes) return;
-    const bytesMax =
-      before === null ? dataBytes : before.dataBytes + Math.max(0, processBytes - before.processBytes);
-    this.#fullest = {
-      dataBytes: Math.min(dataBytes, bytesMax),
-      processBytes: Math.max(processBytes, before?.processBytes ?? 0),
-    };
   }
 
   #recordSize(): void {
@@ -243,16 +226,6 @@ export class MemorySpace {
       this.#periodMs = nowMs;
     }
     this.#smallestBytes = Math.min(this.#smallestBytes, this.processBytes);
-  }
-
-  /** A process that has shrunk has returned that memory, and one that has grown has not reused it. */
-  #reusableBytesAt(dataBytes: number): number {
-    const fullest = this.#fullest;
-    if (fullest === null) return 0;
-    const bytesMax = this.marginBytes * (1 - reserveShare);
-    const shrunkBytes = fullest.processBytes - this.processBytes;
-    if (shrunkBytes > bytesMax) this.#fullest = null;
-    return Math.max(0, Math.min(fullest.dataBytes - dataBytes, bytesMax) - Math.abs(shrunkBytes));
   }
 
   #learnAmplification(): void {

@@ -212,7 +212,8 @@ export class MemorySpace {
     const isClose = !wasNearlyFull && slackBytes < 2 * this.transientBytes;
     if (isClose && memoryBudget.collectIfGrown(slackBytes >= 0)) return this.#measure();
     this.isNearlyFull = slackBytes < (wasNearlyFull ? marginBytes / 16 : 0);
-    if (this.isNearlyFull) this.#reusable.recordFull(sizes, wasNearlyFull);
+    if (this.isNearlyFull && wasNearlyFull) this.#reusable.stayedFull(sizes);
+    else if (this.isNearlyFull) this.#reusable.becameFull(sizes, this.reusableBytes);
     if (this.isNearlyFull) this.growthBytes = 0;
     else if (slackBytes > slackBytesMax) this.growthBytes = Infinity;
     else this.growthBytes = Math.floor(this.#spareBytes);

@@ -15,18 +15,27 @@ export class ReusableMemory {
   /** When the data were largest while the memory was last nearly full; null once the process has shrunk. */
   #fullest: Sizes | null = null;
 
-  /** To be called while the memory is nearly full. */
-  recordFull(sizes: Sizes, wasNearlyFull: boolean): void {
-    this.#fullest = wasNearlyFull && this.#fullest !== null ? fullestAfter(this.#fullest, sizes) : sizes;
+  /** To be called when the memory has become nearly full in spite of `reusableBytes`. Later deletions add to these. */
+  becameFull({ dataBytes, processBytes }: Sizes, reusableBytes: number): void {
+    this.#fullest = { dataBytes: dataBytes + reusableBytes, processBytes };
   }
 
-  /** A process that has shrunk has returned that memory, and one that has grown has not reused it. */
+  /** To be called while the memory stays nearly full. */
+  stayedFull(sizes: Sizes): void {
+    this.#fullest = this.#fullest === null ? sizes : fullestAfter(this.#fullest, sizes);
+  }
+
+  /**
+   * A process that has shrunk has returned that memory. One that has grown may not have reused it, or may have compiled code, so its growth
+   * only lowers `bytesMax`. If the estimate is wrong, the process thus grows by half of `bytesMax` at most before it is nearly full again.
+   */
   bytesAt({ dataBytes, processBytes }: Sizes, bytesMax: number): number {
     const fullest = this.#fullest;
     if (fullest === null) return 0;
     const shrunkBytes = fullest.processBytes - processBytes;
     if (shrunkBytes > bytesMax) this.#fullest = null;
-    return Math.max(0, Math.min(fullest.dataBytes - dataBytes, bytesMax) - Math.abs(shrunkBytes));
+    const freedBytes = fullest.dataBytes - dataBytes - Math.max(0, shrunkBytes);
+    return Math.max(0, Math.min(freedBytes, bytesMax - Math.abs(shrunkBytes)));
   }
 }
 

@@ -4,6 +4,7 @@
 // No allowance covers that memory, as the replicas write their snapshots at different times. So a node that runs out of it gives up the file.
 
 import type { Clock, Timer } from "../../base/clock.ts";
+import { recordGarbage } from "../../base/command-garbage.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
@@ -40,6 +41,8 @@ const restMs = 1;
 /** On a busy node a step comes late. It then writes one more piece for each millisecond of delay, and so keeps its share of the time. */
 const piecesPerStepMax = 16;
 const urgentPiecesMax = 64;
+/** About what a piece of small collections leaves. That is 200 MB a second, too much to wait for the next round of housekeeping. */
+const garbageBytesPerPiece = 256 * 1024;
 /** Keys that were kept take several times as long as others. */
 const stepMsMax = 6;
 /** While the old values that are kept for the snapshot take more than this, and than this share of the data, each step takes its full time. */
@@ -144,6 +147,7 @@ export class LiveSnapshot {
         if (step.done === true) return this.#finish();
         if (step.value.length > 0) this.#writer.add(step.value);
         keyspace.tier?.makeRoom();
+        recordGarbage(garbageBytesPerPiece);
         if (clock.monotonicMs() - beganMs >= stepMsMax) break;
       }
     } catch (error) {

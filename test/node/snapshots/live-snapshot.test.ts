@@ -1,6 +1,7 @@
 // A snapshot on a node whose memory runs out while it is written.
 
 import { expect, test } from "bun:test";
+import { recordCollection, setCommandGarbageCollector } from "../../../src/base/command-garbage.ts";
 import { range } from "../../commands/growth/stored.ts";
 import { snapshotsPath } from "../../sim/faults/log-places.ts";
 import { textOf } from "../../sim/world/virtual-client.ts";
@@ -50,4 +51,17 @@ test("a snapshot goes on while there is memory", () => {
 
 test("a snapshot goes on without memory if it keeps little", () => {
   expect(savedWhileDeleting(1, 10)).toBe("OK");
+});
+
+test("the garbage of a snapshot is collected while it is written", () => {
+  const world = new VirtualWorld({ seed: 1, machines: 1, isWatched: false });
+  world.formCluster();
+  world.call("n1", ["EVAL", "for at = 1, 12000 do redis.call('ts.add', 's' .. at, 1, 1) end", "0"]);
+  let collectionCount = 0;
+  recordCollection();
+  const previous = setCommandGarbageCollector(() => collectionCount++);
+  const reply = textOf(world.call("n1", ["SAVE"]));
+  setCommandGarbageCollector(previous);
+  expect(reply).toBe("OK");
+  expect(collectionCount).toBeGreaterThan(0);
 });

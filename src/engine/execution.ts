@@ -333,10 +333,7 @@ export class Execution implements DataContext {
     this.#isOfScript = outerIsScript;
     let missing: MissingKey | null = null;
     try {
-      const refusal =
-        this.keyspace.shard === null
-          ? null
-          : this.attempts.obstacleTo({ command, args: stringsOf(args) }, this.#isOfScript);
+      const refusal = this.attempts.obstacleTo(command, args, this.#isOfScript);
       if (this.#conflictsWithImport(command)) reply.error(errors.following);
       else if (refusal !== null) missing = this.attempts.refuse(refusal, this.#call!);
       else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(shortageError(this.caller));

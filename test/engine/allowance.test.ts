@@ -117,6 +117,17 @@ test("a script that fails for lack of a reserve is undone, but not one that catc
   expect(replica.entry(null, "LLEN jobs", "HLEN done")).toEqual(["(integer) 1", "(integer) 1"]);
 });
 
+test("a script that can be undone copies no key that it only reads", () => {
+  const replica = new Replica();
+  replica.entry(null, "TS.ADD read 1 1 LABELS a b", "TS.ADD written 1 1 LABELS a b");
+  const series = replica.keyspace.db(0).peek("read").value;
+  const text = `redis.call('ts.mget', 'filter', 'a=b') redis.call('ts.add', 'written', 2, 2)
+    redis.call('set', 'k', ARGV[1])`;
+  expect(replica.script(full(1), text, "x".repeat(100_000))).toStartWith(oom);
+  expect(replica.keyspace.db(0).peek("read").value === series).toBe(true);
+  expect(replica.keyspace.db(0).peek("written").value.size).toBe(1);
+});
+
 test("a script that has changed much is not undone", () => {
   const replica = new Replica();
   replica.script(null, "for at = 1, 5000 do redis.call('rpush', 'jobs', at) end");

@@ -1,7 +1,9 @@
 // Runs the attempts (attempts.ts) of one `Execution`, and checks each call within another command against the shard.
 
+import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { Invocation } from "../call-refusal.ts";
+import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import type { Obstacle } from "./attempts.ts";
 import { type MissingKey, refuseForKey } from "./missing-keys.ts";
@@ -75,13 +77,15 @@ export class AttemptRunner {
     this.#obstacle = innerRefusalOf(context, call!, true);
   }
 
-  /** To be called before each call within another command, on one of several shards. Null if it may run. */
-  obstacleTo(call: Invocation, isOfScript: boolean): Obstacle | null {
-    const { savepoint } = this.#context.keyspace;
-    const { flags, mayReplicate } = call.command;
+  /** To be called before each call within another command. Null if it may run. */
+  obstacleTo(command: DataCommand, args: GivenArguments, isOfScript: boolean): Obstacle | null {
+    const context = this.#context;
+    const { savepoint, shard } = context.keyspace;
     if (savepoint !== null) savepoint.onlyReads = false;
-    const obstacle = innerRefusalOf(this.#context, call, isOfScript);
-    if (savepoint !== null) savepoint.onlyReads = flags.includes("readonly") && mayReplicate !== true;
+    const obstacle =
+      shard === null ? null : innerRefusalOf(context, { command, args: stringsOf(args) }, isOfScript);
+    if (savepoint !== null)
+      savepoint.onlyReads = command.flags.includes("readonly") && command.mayReplicate !== true;
     return obstacle;
   }
 

@@ -150,6 +150,7 @@ async function restoresFromArchive(release: Release, url: string): Promise<void>
   await until("a write", async () => (await release.ask(port, "MSET", ...pairs)) === "OK");
   await release.succeeds("the upload", "sh", "-c", 'vlot log "$0" | grep -q MSET', url);
   const before = new Date().toISOString();
+  await until("the next millisecond", () => Date.now() > Date.parse(before));
   expect(await release.ask(port, "DEL", ...keys)).toBe(keys.length);
   await release.succeeds("the next upload", "sh", "-c", 'vlot log "$0" | grep -q DEL', url);
   const flags = ["--at", before, "--keys", "key:*", "--into", "vlot-0.vlot-nodes.shop:6379"];

@@ -77,7 +77,9 @@ describe.skipIf(!canSetWallClocks)("wrong clocks", () => {
         "it is archived",
         async () => (await runVlot(place, ["log", url, "--key", key])).output !== "",
       );
-      return new Date().toISOString();
+      const writtenMs = Date.now();
+      await until("the next millisecond", () => Date.now() > writtenMs);
+      return new Date(writtenMs).toISOString();
     };
     await write("before");
     clocks.set(node.name, yearSeconds);

@@ -1,5 +1,6 @@
 // The conditions on labels after FILTER, and the series that meet them.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import { depthOf, lookup, scannedByte } from "../../base/step-costs.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
@@ -14,8 +15,9 @@ export interface Condition {
   readonly isNegated: boolean;
 }
 
-/** In a set, and in the lists that are filtered and sorted. */
+/** In the lists that are sorted and filtered. */
 const bytesPerCandidate = 100;
+const garbageBytesPerCandidate = 200;
 
 /** In the order in which they are tried, each with the characters that separate the name from the value. */
 const operators: readonly (readonly [operator: string, separators: RegExp])[] = [
@@ -49,15 +51,26 @@ export function matchingKeys(
   const { all, count, name } = counted.reduce((best, each) => (each.count < best.count ? each : best));
   budget.spend(count * (6 * lookup + 4 * depthOf(count)));
   requireUnlessSmall(budget, count * bytesPerCandidate);
-  const candidates = [...new Set(all.flatMap((value) => Array.from(index.keysWith(name, value))))];
-  // The order of the candidates differs between nodes, so all their work is drawn at once.
+  const candidates = sortedUnion(all.map((value) => index.keysWith(name, value)));
   budget.spend(conditions.length * candidates.reduce((sum, key) => sum + 2 * index.labelCountOf(key), 0));
   const isCovered = (key: string): boolean => coversSlot?.(slotOfKey(keyspace.pins, dbIndex, key)) ?? true;
   const tests = conditions.map((each) => index.testFor(each.name, each.values));
-  return candidates
-    .filter((key) => tests.every((hasLabel, at) => hasLabel(key) !== conditions[at]!.isNegated))
-    .filter((key) => db.peek(key, true) !== undefined && isCovered(key))
-    .sort();
+  return candidates.filter((key) => {
+    recordGarbage(garbageBytesPerCandidate * tests.length);
+    const meetsAll = tests.every((hasLabel, at) => hasLabel(key) !== conditions[at]!.isNegated);
+    return meetsAll && db.peek(key, true) !== undefined && isCovered(key);
+  });
+}
+
+/** A set and the runtime's own order of strings would take more than `bytesPerCandidate`. */
+function sortedUnion(lists: readonly Iterable<string>[]): readonly string[] {
+  const keys: string[] = [];
+  for (const list of lists) for (const key of list) keys.push(key);
+  keys.sort((one, other) => (one < other ? -1 : Number(one > other)));
+  let count = 0;
+  for (const key of keys) if (count === 0 || key !== keys[count - 1]) keys[count++] = key;
+  keys.length = count;
+  return keys;
 }
 
 function readCondition(text: string): Condition {

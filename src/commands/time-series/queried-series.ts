@@ -1,10 +1,12 @@
 // The series that a query by label reads, one after the other. A query that runs in slices sees them as they were when it began.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import type { Sliced } from "../../base/slices.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { freeValue } from "../../values/pages/forkable.ts";
 import type { TimeSeries } from "../../values/time-series/time-series.ts";
+import { requireUnlessSmall } from "../../values/working-memory.ts";
 import { seriesIn } from "./definition.ts";
 import { refuse, seriesLimitErrors } from "./errors.ts";
 import { type ReadSeries, seriesToRead } from "./range-query.ts";
@@ -16,6 +18,10 @@ export interface QueriedSeries {
   /** The series is valid until the result has ended. */
   visit(key: string, read: ReadSeries): Sliced;
 }
+
+/** In the set of unread keys while that grows, and in the list of open buckets. */
+const bytesPerKey = 120;
+const garbageBytesPerKey = 200;
 
 /** It uses `context` only before its first pause. Series that it has loaded may leave for the tier again at once. Throws the error reply. */
 export function* visitSeries(context: DataContext, queried: QueriedSeries): Sliced {
@@ -31,8 +37,10 @@ export function* visitSeries(context: DataContext, queried: QueriedSeries): Slic
 }
 
 function* visitInFork(context: DataContext, { includesOpenBucket, keys, visit }: QueriedSeries): Sliced {
-  const { db, keyspace } = context;
+  const { budget, db, keyspace } = context;
+  requireUnlessSmall(budget, keys.length * bytesPerKey);
   const openBuckets = keys.map((key) => {
+    recordGarbage(garbageBytesPerKey);
     const entry = db.read(key);
     if (!includesOpenBucket) return null;
     const open = seriesToRead(context, key, seriesIn(entry)!, true).openBucket();

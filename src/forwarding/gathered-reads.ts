@@ -59,9 +59,8 @@ export class GatheredReads {
     const position = isWrite ? this.#loggingPosition(client) : undefined;
     if (isWrite && position === undefined) return false;
     this.#send(client, position, null);
-    if (!client.broken) return true;
-    this.#options.clients.settle(client);
-    return false;
+    // Reads that were not sent go back at the end of the turn. Now they would start again behind `request`, which is being dispatched.
+    return !client.broken;
   }
 
   readonly #endOfTurn = (): void => {

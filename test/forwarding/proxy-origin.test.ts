@@ -50,7 +50,9 @@ class Origin {
       return 0;
     },
   };
-  readonly proxy = new ProxyOrigin({
+  /** What is to run at the end of the turn. */
+  readonly turn: (() => void)[] = [];
+  readonly #options = {
     senderTo: (to) => ({
       request: (request) => {
         const isSent = this.linkIsOpen && this.roomFor-- > 0;
@@ -69,10 +71,20 @@ class Origin {
     firstId: 1000,
     term: () => this.term,
     state: this.state,
-    clock: { monotonicMs: () => this.nowMs, wallMs: () => this.nowMs },
+    clock: {
+      monotonicMs: () => this.nowMs,
+      wallMs: () => this.nowMs,
+      endOfTurn: (run) => void this.turn.push(run),
+    },
     waiting: this.blocked,
     unheard: this.#unheardAnswers,
-  });
+  };
+  readonly proxy: ProxyOrigin;
+
+  /** With `reads`, it is a gateway. */
+  constructor(reads?) {
+    this.proxy = new ProxyOrigin({ ...this.#options, reads });
+  }
 
   submit(line: string, to: number = leader): boolean {
     return this.proxy.submit(this.client.request(line), to);
@@ -120,6 +132,17 @@ describe("ProxyOrigin", () => {
     origin.reply(1, "$1\r\n1");
     expect(origin.client.events).toEqual(["SET a 1: +OK", "GET a: $1 1"]);
     expect([origin.client.pendingProxied, origin.proxy.outstandingCount]).toEqual([0, 0]);
+  });
+
+  test("hands no gathered read back while a later command of its client is dispatched", () => {
+    const origin = new Origin({ confirm: () => null, positionOf: () => ({ term: 1, index: 1 }) });
+    expect(origin.submit("GET n")).toBe(true);
+    origin.linkIsOpen = false;
+    expect([origin.submit("INCR n"), origin.client.events]).toEqual([false, []]);
+    origin.linkIsOpen = true;
+    expect(origin.submit("INCR n")).toBe(false);
+    for (const run of origin.turn.splice(0)) run();
+    expect([origin.client.events, origin.sent]).toEqual([["GET n taken back"], []]);
   });
 
   test("takes a request back to its client when the link refuses it", () => {

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { createConnection } from "node:net";
 import type { Logger } from "../../src/base/logger.ts";
+import { MemoryBudget } from "../../src/base/memory-budget.ts";
 import { encodeRequest, encodeRequests } from "../../src/resp/request-encoder.ts";
 import type { ClientSocket } from "../../src/server/client/peer-connection.ts";
 import { Serving, type ServingOptions } from "./serving.ts";
@@ -72,6 +73,27 @@ describe("order of replies", () => {
     router.answerAll();
     expect(plain(await client.reply())).toBe("OK");
     expect(plain(await client.reply())).toBe("PONG");
+  });
+
+  test("a client may be closed for the memory of a reply that waits in its place", async () => {
+    const memoryBudget = new MemoryBudget({
+      clock: { monotonicMs: () => 0 },
+      gauge: { systemMemory: () => null, processBytes: () => null },
+      collectGarbage: () => undefined,
+      isOn: () => false,
+    });
+    const { router, server } = serve({ memoryBudget });
+    router.holds = true;
+    const client = await serving!.connect();
+    await client.ask("PING");
+    const [own] = server.clients;
+    own.place({ request: null, args: ["PING"], isReady: () => false, writeReply: () => undefined });
+    client.write("GET a\r\nGET b\r\n");
+    await until(() => router.pending.length === 2);
+    memoryBudget.record = () => own.connection.close();
+    router.answerAll();
+    await client.untilClosed();
+    expect(own.queue.isEmpty).toBe(true);
   });
 
   test("a command that the dispatcher does not take is offered again on resume", async () => {

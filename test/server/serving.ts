@@ -21,6 +21,7 @@ export interface ServingOptions {
   /** Names and values in turn. */
   readonly config?: readonly string[];
   readonly logger?: Logger;
+  readonly memoryBudget?: typeof unlimitedMemory;
   readonly clientsPossible?: number;
   readonly acceptPeer?: (connection: PeerConnection, hello: PeerHello) => ConnectionHandlers | null;
 }
@@ -65,7 +66,7 @@ export class Serving {
       },
     });
     this.server = new Server({
-      memoryBudget: unlimitedMemory,
+      memoryBudget: options.memoryBudget ?? unlimitedMemory,
       config,
       clock: systemClock,
       logger,

@@ -384,7 +384,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
     this.answered(request, false);
   }
 
-  /** The places of its queue keep so many more bytes of replies, or fewer. */
+  /** The places of its queue keep so many more bytes of replies, or fewer. It may close the client, so it is to be called last. */
   countKept(bytes: number): void {
     this.#out.keptBytes += bytes;
     if (bytes > 0) this.#host.memoryBudget.record(bytes);
@@ -451,8 +451,8 @@ export class Client implements ClientPort, QueueOwner, Requester {
 
   #keep(request: Request, encoded: Uint8Array, isFromHere: boolean): void {
     if (this.isClosed) return request.release();
-    this.countKept(encoded.length);
     this.queue.keep(request, keptPlace(this, request, encoded, isFromHere));
+    this.countKept(encoded.length);
   }
 
   /** A request's reply has been written. It has to be flushed, and the input may have been waiting for it. */

@@ -57,8 +57,9 @@ export class ShardPlace implements Place {
   }
 
   set answer(encoded: Uint8Array | null) {
-    this.#queues.client.countKept((encoded?.length ?? 0) - (this.#answer?.length ?? 0));
+    const addedBytes = (encoded?.length ?? 0) - (this.#answer?.length ?? 0);
     this.#answer = encoded;
+    this.#queues.client.countKept(addedBytes);
   }
 
   isReady(): boolean {

@@ -18,7 +18,7 @@ spec:
       enableServiceLinks: false
       initContainers:
         - name: vlot-gateway
-          image: registry.example/vlot:0.19.0
+          image: registry.example/vlot:0.20.0
           # A sidecar: it starts before the application, and stops after it.
           restartPolicy: Always
           env:

@@ -275,6 +275,9 @@ export const ruleLevels = {
   defersPops: 19,
   /** notify-keyspace-events may have the classes `o`, `c`, `S`, `T`, `I` and `V`. An older node would ignore such a setting. */
   notifiesOfDetails: 19,
+
+  /** An operation that a limit stops is rolled back whole. Its savepoint and its reply count against its memory. */
+  undoesOperations: 20,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -4,7 +4,7 @@
 declare const VLOT_COMMIT: string | undefined;
 
 /** vlot's own version, the same as in package.json. Its second number is `featureLevel`; docs/reference/upgrades.md has a row for each. */
-export const vlotVersion = "0.19.0";
+export const vlotVersion = "0.20.0";
 
 /** The git commit that this executable was built from: 12 hex digits, with `-dirty` when files had changed. */
 export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unknown";
@@ -43,11 +43,12 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *   18   flow control for each client on forwarding links, tickets that name their passwords, scripts in pipelines over several shards,
  *        users that are restricted to databases, the list of members that timed out, the user of the cluster's token
  *   19   members that compare their passwords, ids of users in commands, reads that gateways confirm, nodes that say that they are busy
+ *   20   operations that a limit stops are rolled back whole, and the reply of a write counts against its memory
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.
  */
-export const featureLevel = 19;
+export const featureLevel = 20;
 
 /** The level of the first release. No cluster runs at a lower one. */
 export const oldestLevel = 4;

@@ -5,8 +5,14 @@
 
 import { recordGarbage } from "./command-garbage.ts";
 
-/** The message is the error reply. It must be thrown before the command has changed anything or begun its reply. */
+/**
+ * A limit that Redis does not have has stopped a command, and with it the transaction or script that it is in. The message is the error reply.
+ * It must be thrown before the command has changed anything or begun its reply.
+ */
 export class BudgetError extends Error {}
+
+/** As `BudgetError` for an ordinary error reply, after which a transaction or script continues. */
+export class CommandError extends BudgetError {}
 
 export interface BudgetLimits {
   /** A step is about 5 ns, as for scripts. */

@@ -28,7 +28,8 @@ import type { InnerCalls } from "./inner-calls.ts";
 import type { CommandTable } from "./table.ts";
 import type { Continuation } from "./ports/continuation.ts";
 import type { QueryDefaults } from "./query-defaults.ts";
-import type { AllowanceMeter } from "./limits/allowance.ts";
+import type { Level19Room } from "./limits/level-19-room.ts";
+import type { Room } from "./limits/room.ts";
 import type { LostKeys } from "./lost-keys.ts";
 
 export interface DataContext {
@@ -56,8 +57,12 @@ export interface DataContext {
   readonly continuation: Continuation | null;
   /** The command's limits on work and temporary memory. A BudgetError that leaves `run` becomes its reply. */
   readonly budget: Budget;
-  /** What the entry may use of the machines' memory; not for a read. Handlers use it through `budget`. */
-  readonly allowance: AllowanceMeter;
+  /** What the running operation may use of the machines' memory; not for a read. Handlers use it through `budget`. */
+  readonly room: Room;
+  /** `room`, or what takes its place below feature level 20. */
+  readonly allowance: Room | Level19Room;
+  /** The data were above `maxmemory` when the operation began, so Redis would refuse its commands that need memory too. */
+  readonly isAboveMaxmemory: boolean;
   readonly commands: CommandTable;
   /** For a command whose `effects` are a function or "from-handler". */
   readonly effects: EffectRecorder;

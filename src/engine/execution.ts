@@ -28,7 +28,10 @@ import {
 import { type Call, isReturnable, nobody, type ReadOptions, returnedId } from "./call.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
-import { AllowanceMeter } from "./limits/allowance.ts";
+import { deferredBytes } from "../keyspace/savepoint/savepoint.ts";
+import { Level19Room } from "./limits/level-19-room.ts";
+import { Room } from "./limits/room.ts";
+import { RunningCommand } from "./limits/running-command.ts";
 import { CommandBudgets, refusalFor } from "./limits/command-budget.ts";
 import { AttemptRunner } from "./slots/attempt-runner.ts";
 import { needsOtherShards, type PartScope } from "./slots/attempts.ts";
@@ -58,9 +61,10 @@ export class Execution implements DataContext {
   readonly commands: CommandTable;
   readonly effects: EffectRecorder;
   readonly feedWriter: FeedWriter;
-  readonly attempts: AttemptRunner = new AttemptRunner(this);
+  readonly attempts: AttemptRunner;
   readonly lostKeys: LostKeys;
-  readonly allowance: AllowanceMeter;
+  readonly room: Room;
+  isAboveMaxmemory = false;
   reply: Reply = noReply;
   db: Database;
   dbIndex = 0;
@@ -68,6 +72,8 @@ export class Execution implements DataContext {
   caller: Caller = nobody;
   readonly #events: ExecutionEvents;
   readonly #memory: MemoryGuard;
+  readonly #level19Room: Level19Room;
+  readonly #running: RunningCommand = new RunningCommand(this);
   readonly #budgets: CommandBudgets;
   readonly #blocked: BlockedCommands;
   readonly #permissions: CallPermissions;
@@ -117,8 +123,10 @@ export class Execution implements DataContext {
     this.#events = events;
     this.effects = new EffectRecorder(keyspace, commands);
     this.#memory = new MemoryGuard(keyspace);
-    this.allowance = new AllowanceMeter(keyspace, events.memoryBudget);
-    this.#budgets = new CommandBudgets(keyspace, events.memoryBudget, this.allowance);
+    this.attempts = new AttemptRunner(this, events.memoryBudget);
+    this.room = new Room(keyspace, events.memoryBudget, this.#running);
+    this.#level19Room = new Level19Room(keyspace, events.memoryBudget);
+    this.#budgets = new CommandBudgets(keyspace, events.memoryBudget, () => this.allowance);
     this.#permissions = new CallPermissions(keyspace.definitions, commands);
     this.#blocked = new BlockedCommands(keyspace, commands, events, (call, reply, isShared) =>
       this.#rerun(call, reply, isShared),
@@ -127,6 +135,10 @@ export class Execution implements DataContext {
     this.db = keyspace.db(0);
     this.feedWriter = new FeedWriter(keyspace, commands, (args) => this.#performForFeed(args));
     this.effects.consumers.push(this.feedWriter);
+  }
+
+  get allowance(): Room | Level19Room {
+    return this.keyspace.rules.undoesOperations ? this.room : this.#level19Room;
   }
 
   get random(): SeededRandom {
@@ -321,6 +333,7 @@ export class Execution implements DataContext {
     const outerIsScript = this.#isScript;
     const outerIsOfScript = this.#isOfScript;
     const { errorCount } = reply;
+    this.keyspace.openCollections.freeDropped();
     this.keyspace.tier?.makeRoom();
     this.#select(dbIndex, reply);
     this.keyspace.observer?.commandBegins(command, null);
@@ -336,7 +349,8 @@ export class Execution implements DataContext {
       const refusal = this.attempts.obstacleTo(command, args, this.#isOfScript);
       if (this.#conflictsWithImport(command)) reply.error(errors.following);
       else if (refusal !== null) missing = this.attempts.refuse(refusal, this.#call!);
-      else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(shortageError(this.caller));
+      else if (this.#isOfScript && this.#mayOverfill(command))
+        this.attempts.refuseCall(shortageError(this.caller));
       else if (this.#isLimited && this.#memory.isAllowanceUsed) this.#performUnlessGrowing(command, args);
       else this.#performAllowed(command, args);
     } finally {
@@ -350,19 +364,20 @@ export class Execution implements DataContext {
   }
 
   get spansShards(): boolean {
-    return (
-      this.keyspace.savepoint !== null && this.keyspace.shard !== null && this.caller.seesOneServer === true
-    );
+    return this.attempts.isForKeys && this.keyspace.shard !== null && this.caller.seesOneServer === true;
   }
 
   executeSeparately(call: Call, reply: Reply): void {
     const outerReply = this.reply;
     const outer = this.#call!;
     const isRead = this.#isRead;
+    const { part } = this.room;
     this.#isSeparate = true;
+    if (part === "none") this.room.part = "open";
     if (isRead) this.read(call, reply, { nowMs: this.nowMs, user: this.#reader });
     else this.run(call, reply);
     this.#isSeparate = false;
+    this.room.part = part;
     // A blocked read may have been served on this node alone.
     this.#isRead = isRead;
     this.#begin(outer, outerReply);
@@ -376,10 +391,12 @@ export class Execution implements DataContext {
     this.nowMs = atMs;
     this.caller = caller;
     this.part = scope;
+    this.room.part = scope.isDecided === true ? "decided" : "open";
     if (scope.seed !== undefined) this.#random.reseed(...scope.seed);
     this.#seeded ||= scope.seed !== undefined;
     const result = this.keyspace.atTime(atMs, run);
     this.part = null;
+    this.room.part = "none";
     ({ nowMs: this.nowMs, caller: this.caller } = outer);
     return result;
   }
@@ -398,7 +415,11 @@ export class Execution implements DataContext {
 
   publish(channel: string, message: string, isSharded: boolean, isRelayed = false): number {
     const { level, savepoint, shard } = this.keyspace;
-    if (savepoint !== null) return (savepoint.defer(() => this.publish(channel, message, isSharded)), 0);
+    if (savepoint !== null) {
+      savepoint.defer(() => this.publish(channel, message, isSharded));
+      savepoint.heldBytes += deferredBytes + channel.length + message.length;
+      return 0;
+    }
     const staysHere = isRelayed || this.#isSeparate;
     if (shard === null || isSharded || staysHere || !rulesAt(level).numbersMessages)
       return this.#events.published(channel, message, isSharded, staysHere);
@@ -413,8 +434,10 @@ export class Execution implements DataContext {
   }
 
   log(level: LogLevel, text: string): void {
-    if (this.#isHeard && this.reply !== noReply)
-      this.keyspace.whenFinal(() => this.#events.logged(level, text));
+    if (!this.#isHeard || this.reply === noReply) return;
+    // A script that is run again would write its lines twice. Those of one that a limit stops may show why.
+    if (this.attempts.isForKeys) this.keyspace.whenFinal(() => this.#events.logged(level, text));
+    else this.#events.logged(level, text);
   }
 
   end(waiterId: number, write: ((reply: Reply) => void) | null): boolean {
@@ -455,6 +478,7 @@ export class Execution implements DataContext {
       const refusal = refusalOfCalls(call, this.commands, errors.outOfMemory, needsMemory);
       if (refusal !== null) return this.reply.error(refusal);
       if (command.runsOthers === true) this.caller = { ...caller, noMemory: true };
+      this.isAboveMaxmemory = true;
     }
     this.#memory.begin();
     // A live import has to start over when one of its commands fails. It is refused as a whole, before it begins.
@@ -468,28 +492,28 @@ export class Execution implements DataContext {
 
   #performUnlessGrowing(command: DataCommand, args: GivenArguments): void {
     const hasRun = this.#memory.runUnlessGrowing(command, () => this.#performAllowed(command, args));
-    if (!hasRun) this.reply.error(errors.outOfMemory);
+    if (!hasRun) this.attempts.refuseCall(errors.outOfMemory);
   }
 
-  /** A part of a cross-shard transaction was admitted when it was prepared, so only the calls of its scripts can be refused. */
   #performAllowed(command: DataCommand, args: GivenArguments): void {
-    const { allowance } = this;
-    if (this.#isRead || !allowance.isOn) return perform(this, command, args);
-    const isChecked =
-      needsMemory({ command }) && (this.#isOfScript || (this.part === null && !this.#isSeparate));
-    const refusal = isChecked ? allowance.refusalOf(args, this.#isOfScript) : null;
-    if (refusal !== null) return this.reply.error(refusal);
-    const { dbIndex } = this;
+    if (this.#isRead) return perform(this, command, args);
+    const { allowance, attempts, dbIndex } = this;
+    const place = this.#isOfScript ? "script" : this.part !== null || this.#isSeparate ? "part" : "other";
+    const refusal = needsMemory({ command }) ? allowance.refusalOf(args, place) : null;
+    if (refusal !== null) return attempts.refuseCall(refusal);
+    this.#running.begin(command, args);
     perform(this, command, args);
-    allowance.endCommand(command, args, dbIndex);
+    this.#running.end();
+    attempts.stopAtLimit(allowance.endCommand(command, args, dbIndex));
   }
 
   /** Also between commands, where the fields of this object may be those of a read that only this node has run. */
   #performForFeed(args: readonly string[]): void {
     const found = this.commands.lookup(args);
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
-    const { dbIndex, keyspace, nowMs, reply } = this;
-    if (keyspace.savepoint !== null) keyspace.savepoint.onlyReads = false;
+    const { dbIndex, nowMs, reply } = this;
+    // The changes of the command that has caused this one are complete.
+    this.#running.end();
     this.#isRead = false;
     this.nowMs = this.keyspace.clockMs;
     this.#select(0, noReply);
@@ -528,7 +552,8 @@ export class Execution implements DataContext {
     if (effects.isOn) effects.endStep();
     this.#ordinal++;
     this.#isRead = false;
-    this.allowance.beginCommand(call.command);
+    this.isAboveMaxmemory = false;
+    this.allowance.beginOperation(call, this.#blocked.retried !== null);
     this.#begin(call, reply);
     this.nowMs = this.keyspace.clockMs;
   }
@@ -564,7 +589,7 @@ export class Execution implements DataContext {
     if (isShared) {
       this.#beginCommand(call, reply);
       this.lostKeys.run(call, reply, () => perform(this, call.command, call.args));
-      if (this.allowance.isOn) this.allowance.endCommand(call.command, call.args, call.dbIndex);
+      this.allowance.endCommand(call.command, call.args, call.dbIndex);
       if (this.effects.isOn) this.effects.endStep();
     } else this.read(call, reply, { nowMs: this.keyspace.clockMs });
     return this.#waiterId !== 0;

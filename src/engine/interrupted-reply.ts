@@ -4,6 +4,7 @@ import { CorruptValueError, repairPendingReply } from "../base/corrupt-value.ts"
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Call } from "./call.ts";
+import { leavesSourcesAlone } from "./limits/running-command.ts";
 import type { MemoryBudget } from "../base/memory-budget.ts";
 
 /**
@@ -24,8 +25,19 @@ export function takeBackReply(
 }
 
 /** To be called before a logged command. */
-export function guardLoggedReply(reply: Reply, { command }: Call, memory: MemoryBudget): void {
-  reply.guard?.begin(needsExactReply(command) ? null : memory, true);
+export function guardLoggedReply(
+  reply: Reply,
+  { command }: Call,
+  { rules }: Keyspace,
+  memory: MemoryBudget,
+): void {
+  if (reply.guard === undefined) return;
+  if (!rules.undoesOperations) reply.guard.begin(needsExactReply(command) ? null : memory, "level-19-write");
+  else
+    reply.guard.begin(
+      memory,
+      command.stores !== undefined && leavesSourcesAlone(command) ? "logged-read" : "write",
+    );
 }
 
 /** The sender of an internal write takes an error to mean that nothing has happened, so no error may replace its reply. */

@@ -81,13 +81,13 @@ export class LostKeys {
     this.end(call);
   }
 
-  /** As `refusalOf`, for a call within another command. If it is refused under a savepoint, the caller must roll that command back. */
-  innerRefusalOf(call: FoundCall, isLogged: boolean, isOfScript: boolean): string | null {
+  /** As `refusalOf`, for a call within another command. If it is refused in an attempt for keys, the caller must roll that command back. */
+  innerRefusalOf(call: FoundCall, { attempts, isLogged }: DataContext, isOfScript: boolean): string | null {
     const isReplayed = isLogged && this.wasAnswered;
     const needed = call.command.script === undefined ? neededKeyAmong(this, call, this.#lost) : null;
     // A script may act on whether the key exists, which is not known either.
     const lost = needed ?? (isReplayed && isOfScript ? this.#lostKeyNamedBy(call) : null);
-    if (isReplayed && this.keyspace.savepoint !== null) {
+    if (isReplayed && attempts.isForKeys) {
       for (const key of writtenKeysOf(this.commands, call)) this.#written.push(key);
       this.#isStopped ||= lost !== null;
     } else if (isReplayed && lost !== null) this.#leaveOut(call);
@@ -156,12 +156,16 @@ export class LostKeys {
 
 /** To be asked before a call within the running command is charged or executed: the error reply if it needs a lost value, which stops an attempt. */
 export function innerRefusalForLostKey(
-  { attempts, isLogged, lostKeys }: DataContext,
+  context: DataContext,
   { args, command, dbIndex }: Omit<FoundCall, "args"> & { readonly args: GivenArguments },
   isOfScript: boolean,
 ): string | null {
-  const refusal = lostKeys.innerRefusalOf({ command, args: stringsOf(args), dbIndex }, isLogged, isOfScript);
-  if (refusal !== null) attempts.stop(refusal);
+  const refusal = context.lostKeys.innerRefusalOf(
+    { command, args: stringsOf(args), dbIndex },
+    context,
+    isOfScript,
+  );
+  if (refusal !== null) context.attempts.stop(refusal);
   return refusal;
 }
 

@@ -1,7 +1,7 @@
 // Calls the handler of a data command that has been admitted, and passes what it changes to effects, feeds and migrations.
 
 import { ArgumentViews, type GivenArguments, stringsOf } from "../base/argument-views.ts";
-import { BudgetError } from "../base/budget.ts";
+import { BudgetError, CommandError } from "../base/budget.ts";
 import { errors } from "../resp/errors.ts";
 import { someCollectionsAreLarge } from "../values/collections/text-limits.ts";
 import type { DataCommand } from "./command.ts";
@@ -18,7 +18,7 @@ export function perform(context: Execution, command: DataCommand, args: GivenArg
   try {
     callHandler(context, command, args);
   } catch (error) {
-    context.reply.error(refusalFor(error));
+    if (answerStopped(context, error)) return;
   }
   // The command may have created the first feed.
   if (feedWriter.isOn && context.isLogged) feedWriter.write(command, stringsOf(args));
@@ -36,7 +36,7 @@ function performObserved(context: Execution, command: DataCommand, args: readonl
   const { effects, feedWriter, keyspace } = context;
   // Every replica refuses the same, as it follows from what the collections hold.
   if (someCollectionsAreLarge() && !fitsSizeLimit(context.db, command, args))
-    return context.reply.error(errors.collectionTooLarge);
+    return context.attempts.refuseCall(errors.collectionTooLarge);
   const isRecorded = effects.isOn && context.isLogged;
   if (isRecorded) effects.beginCommand();
   try {
@@ -44,11 +44,17 @@ function performObserved(context: Execution, command: DataCommand, args: readonl
     else runWatched(context, command, args);
     if (isRecorded) effects.endCommand(context, command, args);
   } catch (error) {
-    const refusal = refusalFor(error);
+    if (answerStopped(context, error)) return;
     // Only a full collection stops a command after it has changed something.
     if (isRecorded && error instanceof BudgetError) effects.endCommand(context, command, args);
     else if (isRecorded) effects.abortCommand(context, command, args);
-    context.reply.error(refusal);
   }
   if (feedWriter.isOn && context.isLogged) feedWriter.write(command, args);
+}
+
+/** Replies to a command that has thrown. True if its operation is rolled back, so that its keys may be in any state. */
+function answerStopped({ attempts, reply }: Execution, error: unknown): boolean {
+  if (error instanceof CommandError) return (reply.error(error.message), false);
+  attempts.refuseCall(refusalFor(error));
+  return attempts.isLimited;
 }

@@ -49,10 +49,6 @@ export class ChangeEvent {
   get key(): string {
     return (this.name = asString(this.name));
   }
-
-  copy(): ChangeEvent {
-    return Object.assign(new ChangeEvent(), this, { name: this.key });
-  }
 }
 
 export interface ChangeSubscriber {

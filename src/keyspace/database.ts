@@ -13,9 +13,9 @@ import { HashValue } from "../values/hash/hash-value.ts";
 import type { KeyChange } from "./change-events.ts";
 import { KeysFork } from "./snapshots/keys-fork.ts";
 import { KeyEntry, type StoredKey } from "./key-entry.ts";
+import { copiedPageBytes } from "./savepoint/kept-sizes.ts";
 import { KeyListing } from "./table/key-listing.ts";
 import { KeyStore } from "./table/key-store.ts";
-import { restoreKeys } from "./table/restore-keys.ts";
 import type { KeyspaceCounters } from "./keyspace-counters.ts";
 import { SlotIndex } from "./table/slot-index.ts";
 import type { ObservedDetails } from "./observed-details.ts";
@@ -32,6 +32,8 @@ import { formOfType } from "../values/table.ts";
 
 /** Smaller databases are in the processor's cache anyway. */
 const lookAheadSizeMin = 5000;
+/** What the removal of a field and its expiry time copies for a savepoint. */
+const expiredFieldPages = 8;
 
 export class Database {
   readonly index: number;
@@ -95,11 +97,11 @@ export class Database {
     if (this.size >= lookAheadSizeMin) this.#keys.table.lookAhead(keys, count);
   }
 
-  /** For a command that changes keys: the key, unless its deadline has come. Notes the access. */
+  /** For a command that changes keys: the key, unless its deadline has come. Notes the access. Throws as `willChange`. */
   find(key: ByteString): KeyEntry | undefined {
     const entry = this.#current(key);
     if (entry === undefined) return undefined;
-    if (this.#isReadLater) this.#keep(entry);
+    if (this.#isReadLater) this.#keepFound(entry);
     this.#noteAccess(entry, this.#timeline.accessMs);
     return entry;
   }
@@ -110,9 +112,24 @@ export class Database {
     if (entry === undefined) return undefined;
     const { isRead, accessMs, savepoint } = this.#timeline;
     // Some commands change what they have read.
-    if (this.#isReadLater && !isRead && savepoint?.onlyReads !== true) this.#keep(entry);
+    if (this.#isReadLater && !isRead && savepoint?.changer?.onlyReads !== true) this.#keepFound(entry);
     this.#noteAccess(entry, accessMs);
     return entry;
+  }
+
+  /**
+   * To be called before a change that may copy so many bytes of a value's pages, if `Work.copiedPages` does not cover them. Throws BudgetError
+   * if a savepoint has no memory for that.
+   */
+  willChange(entry: KeyEntry, bytes: number): void {
+    const { savepoint } = this.#timeline;
+    savepoint?.sizes.copies(this.#keys, entry, bytes);
+    savepoint?.changer?.checkKept();
+  }
+
+  /** The value of `entry` has become that of `to` in `target`. To be called before `entry` is removed. */
+  moved(entry: KeyEntry, target: Database, to: KeyEntry): void {
+    this.#timeline.savepoint?.sizes.moved(this.#keys, entry, target.#keys, to);
   }
 
   /** As {@link read}, and notes the access at `nowMs` even for a client that wants none noted. */
@@ -214,6 +231,7 @@ export class Database {
   /** Gives a row to a key that is not there. */
   #create(key: ByteString, value: NewValue): number {
     const timeline = this.#timeline;
+    timeline.savepoint?.creates(this.#keys, this.#lastSequence);
     timeline.revision += 1;
     this.#lastSequence += 1;
     this.#markUsed();
@@ -225,6 +243,7 @@ export class Database {
   /** Gives a key that is there another value, and takes its deadline. */
   #reset(entry: KeyEntry, value: NewValue, event: ChangeDetails): void {
     if (this.#isReadLater) this.#keep(entry);
+    this.#timeline.savepoint?.sizes.dropped(this.#keys, entry);
     this.#dropDeadline(entry);
     if (this.#timeline.frequency !== null) this.#noteAccess(entry, this.#timeline.accessMs);
     this.replaceValue(entry, value, event);
@@ -246,7 +265,7 @@ export class Database {
   /** To be called after a value was changed in place. A collection without elements takes its key along. */
   changed(entry: KeyEntry, event?: ChangeDetails): void {
     const object = this.#keys.records.heldObjectOf(entry.row);
-    if (this.#isReadLater) for (const fork of this.#keys.forks) fork.checkKept(entry);
+    if (this.#isReadLater) this.#checkKept(entry);
     if (object !== null) {
       if (object.isSpent) return this.#drop(entry, "emptied", event);
       if (object instanceof HashValue) this.#keys.hashExpiries.update(entry);
@@ -329,16 +348,9 @@ export class Database {
     return this.#keys.averageTtl(nowMs);
   }
 
-  /** The stored keys as they are now, to be read while they change. `isBrief`: it ends with the running command. O(1). */
-  fork(isBrief: boolean = false): KeysFork {
-    return new KeysFork(this, this.#keys, this.#timeline, isBrief);
-  }
-
-  /** Restores the keys of `fork` and releases it; null removes all keys. Announces nothing. */
-  rollBackTo(fork: KeysFork | null): void {
-    if (fork === null) return restoreKeys(this.#keys, 0, null, 0);
-    fork.restore();
-    fork.release();
+  /** The stored keys as they are now, to be read while they change. O(1). */
+  fork(): KeysFork {
+    return new KeysFork(this, this.#keys, this.#timeline);
   }
 
   /** For the tier of this keyspace, or of the one that stages these keys. */
@@ -412,9 +424,11 @@ export class Database {
       timeline.discarded.add(old);
     };
     timeline.openCollections.close();
-    if (savepoint === null || savepoint.flushed.includes(this)) drop();
+    this.#keys = new KeyStore(timeline.openCollections);
+    if (savepoint === null) drop();
+    else if (!savepoint.flushes(old, this.#keys)) timeline.discarded.freeAtOnce(drop);
     else {
-      savepoint.flushed = [...savepoint.flushed, this];
+      savepoint.sizes.retainedBytes += old.dataBytes + old.records.overheadBytes;
       savepoint.defer(drop);
       savepoint.onRollback(() => {
         timeline.openCollections.close();
@@ -422,7 +436,6 @@ export class Database {
         this.#keys = old;
       });
     }
-    this.#keys = new KeyStore(timeline.openCollections);
     this.flushCount++;
     this.adoptPrefixes();
     timeline.revision += 1;
@@ -516,22 +529,41 @@ export class Database {
 
   /** Swaps everything but the numbers of the two. */
   swapWith(other: Database): void {
+    this.exchangeKeys(other);
+    this.#timeline.announceSwap(this.index, other.index);
+  }
+
+  /** As `swapWith`, and announces nothing. */
+  exchangeKeys(other: Database): void {
     [this.#keys, other.#keys] = [other.#keys, this.#keys];
     [this.#lastSequence, other.#lastSequence] = [other.#lastSequence, this.#lastSequence];
     this.#markUsed();
     other.#markUsed();
-    this.#timeline.announceSwap(this.index, other.index);
   }
 
-  /** Somebody still reads the keys as they were. */
+  /** Somebody still needs the keys as they were. */
   get #isReadLater(): boolean {
-    return this.#keys.forks.length > 0;
+    return this.#keys.forks.length > 0 || this.#timeline.savepoint !== null;
   }
 
-  /** To be called before anything about `entry` changes. */
-  #keep(entry: KeyEntry): void {
-    announceCopy();
-    for (const fork of this.#keys.forks) fork.keep(entry);
+  /** To be called before anything about `entry` changes. With `isRemoved`, the key is deleted next. */
+  #keep(entry: KeyEntry, isRemoved: boolean = false): void {
+    const keys = this.#keys;
+    if (keys.forks.length > 0) announceCopy();
+    for (let at = 0, { forks } = keys; at < forks.length; at++) forks[at]!.keep(entry);
+    this.#timeline.savepoint?.keep(keys, this.#lastSequence, entry, isRemoved);
+  }
+
+  /** As `#keep`, for a key that a command has found in order to change it. */
+  #keepFound(entry: KeyEntry): void {
+    this.#keep(entry);
+    this.#timeline.savepoint?.found(this.#keys, entry);
+  }
+
+  #checkKept(entry: KeyEntry): void {
+    const keys = this.#keys;
+    for (let at = 0; at < keys.forks.length; at++) keys.forks[at]!.checkKept(entry);
+    this.#timeline.savepoint?.changed(keys, this.#lastSequence, entry);
   }
 
   #markUsed(): void {
@@ -569,6 +601,7 @@ export class Database {
     const hash = entry.object;
     if (!(hash instanceof HashValue) || hash.deadlines === null) return;
     if (this.#isReadLater) this.#keep(entry);
+    this.#timeline.savepoint?.sizes.copies(this.#keys, entry, expiredFieldPages * copiedPageBytes);
     const expiredField = hash.deadlines.earliestField;
     hash.delete(expiredField);
     this.changed(entry, { event: "hexpired", createdAs: null, expiredField });
@@ -581,7 +614,8 @@ export class Database {
   /** What happened to a key whose deadline has come is that, whoever comes upon it. */
   #drop(entry: KeyEntry, change: KeyChange = "removed", event?: ChangeDetails): void {
     const isExpired = this.#isExpired(entry.row);
-    if (this.#isReadLater) this.#keep(entry);
+    if (this.#isReadLater) this.#keep(entry, true);
+    this.#timeline.savepoint?.sizes.dropped(this.#keys, entry);
     this.release(entry);
     this.#dropDeadline(entry);
     this.#timeline.recordRemoval(this.index, entry.name, entry.version);

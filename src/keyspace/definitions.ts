@@ -4,7 +4,7 @@
 
 import { documentsLevel, effectsLevel, guaranteesLevel, oldestLevel } from "../base/version.ts";
 import { definitionBytes } from "../values/collections/data-size.ts";
-import type { Savepoint } from "./savepoint.ts";
+import type { Savepoint } from "./savepoint/savepoint.ts";
 
 /** `script`: by SHA-1, the body; `library`: by name, the source; `user`: by name, the rules; `feed`: see feeds/feed.ts. */
 export type DefinitionKind = "script" | "library" | "user" | "feed" | SearchKind;

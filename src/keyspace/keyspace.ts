@@ -11,6 +11,7 @@
 import { assert } from "../base/assert.ts";
 import type { ByteString } from "../base/byte-range.ts";
 import { type LevelRules, rulesAt } from "../base/level-rules.ts";
+import { type MemoryBudget, unlimitedMemory } from "../base/memory-budget.ts";
 import { featureLevel } from "../base/version.ts";
 import type { Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
@@ -24,13 +25,14 @@ import { type DefinitionVersions, isShared } from "./definition-versions.ts";
 import { Feeds } from "./feeds/feeds.ts";
 import { RemoteSubscribers } from "./remote-subscribers.ts";
 import { KeyspaceCounters } from "./keyspace-counters.ts";
-import { DeferredObserver, type KeyspaceObserver } from "./keyspace-observer.ts";
+import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { LiveImport } from "./live-import.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
 import type { ReplicationStream } from "./replication/replication-stream.ts";
 import type { OpenCollections } from "./records/open-collections.ts";
-import { Savepoint } from "./savepoint.ts";
+import { DeferredObserver } from "./savepoint/deferred-observer.ts";
+import { Savepoint } from "./savepoint/savepoint.ts";
 import type { Shard } from "../shard-state/shard.ts";
 import type { Staging } from "./staging.ts";
 import { purgeStagings } from "./staging-upkeep.ts";
@@ -320,19 +322,19 @@ export class Keyspace {
     return this.#timeline.savepoint;
   }
 
-  /** To be called before the calls of a command; savepoints do not nest. O(databases in use). */
-  beginSavepoint(): Savepoint {
+  /** To be called before the calls of a command; savepoints do not nest. `memory` limits the notifications that wait for the release. O(1). */
+  beginSavepoint(memory: Pick<MemoryBudget, "spareBytes"> = unlimitedMemory): Savepoint {
     const { observer, waiters } = this;
-    const timeline = this.#timeline;
-    const savepoint = new Savepoint(this.databases, timeline.usedDatabases, () => {
-      timeline.savepoint = null;
-      if (observer !== null) this.observer = observer;
-    });
-    timeline.savepoint = savepoint;
-    if (observer !== null) this.observer = new DeferredObserver(observer, savepoint);
+    const savepoint = (this.#timeline.savepoint = new Savepoint(this.#timeline));
+    if (observer !== null) this.#deferObserver(observer, savepoint, memory.spareBytes);
     if (waiters.count > 0) savepoint.onRollback(waiters.saved());
     if (this.feeds.all.length > 0) savepoint.onRollback(this.feeds.saved());
     return savepoint;
+  }
+
+  #deferObserver(observer: KeyspaceObserver, savepoint: Savepoint, spareBytes: number): void {
+    this.observer = new DeferredObserver(observer, savepoint, spareBytes);
+    savepoint.ended = (): void => void (this.observer = observer);
   }
 
   /** Runs `action` once the changes so far can no longer be rolled back. */
@@ -448,8 +450,13 @@ export class Keyspace {
   /** Swaps the contents of two databases at once, for all clients. O(1). */
   swap(a: number, b: number): void {
     if (a === b) return;
-    this.db(a).swapWith(this.db(b));
-    this.savepoint?.onRollback(() => this.db(a).swapWith(this.db(b)));
+    const [one, other] = [this.db(a), this.db(b)];
+    one.swapWith(other);
+    this.savepoint?.onRollback(() => {
+      if (!this.rules.undoesOperations) return one.swapWith(other);
+      one.exchangeKeys(other);
+      this.feeds.forgetStreamKeys();
+    });
   }
 
   /** The size of the old values that forks of the databases keep, without their pages. */

@@ -1,6 +1,7 @@
 // Records the changes to keys whose slots are migrating to another shard, so that they are sent again.
 
 import type { ChangeEvent, ChangeSubscriber } from "./change-events.ts";
+import { deferredBytes } from "./savepoint/savepoint.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** Subscribed while the keyspace is one of several shards. */
@@ -17,11 +18,12 @@ export class MigrationChanges implements ChangeSubscriber {
   }
 
   keyChanged(event: ChangeEvent): void {
-    const { pins, revision, shard } = this.#timeline;
+    const { pins, revision, savepoint, shard } = this.#timeline;
     const outgoing = shard?.migrationSending(event.dbIndex, event.name, pins);
     if (outgoing === undefined) return;
     const { dbIndex, key } = event;
     this.#timeline.whenFinal(() => outgoing.changes.record(dbIndex, key, revision));
+    if (savepoint !== null) savepoint.heldBytes += deferredBytes + key.length;
     this.watchers.get(outgoing.id)?.keyChanged(event);
   }
 

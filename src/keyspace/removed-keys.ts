@@ -48,6 +48,11 @@ export class RemovedKeys {
     this.#put(hashOfName(dbIndex, key), version);
   }
 
+  /** As `add`, by `hashOfName`. */
+  addHash(hash: number, version: number): void {
+    this.#put(hash, version);
+  }
+
   /** All keys of the database are about to be removed. */
   addFlushed(dbIndex: number, { order, records, rows }: KeyStore): void {
     let count = 0;
@@ -157,7 +162,7 @@ export class RemovedKeys {
 }
 
 /** FNV-1a with the finalizer of MurmurHash3. It has no seed, because all replicas must agree. */
-function hashOfName(dbIndex: number, key: ByteString): number {
+export function hashOfName(dbIndex: number, key: ByteString): number {
   let hash = Math.imul(0x811c_9dc5 ^ dbIndex, 0x0100_0193);
   for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ byteAt(key, at), 0x0100_0193);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);

@@ -1,7 +1,7 @@
 // Where a keyspace stands in its history: one object shared by the keyspace and all its databases.
 
 import { ObservedDetails } from "./observed-details.ts";
-import { asString, type ByteString } from "../base/byte-range.ts";
+import type { ByteString } from "../base/byte-range.ts";
 import { noPins, type Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { type ChangeEvent, ChangeEvents, isAutomatic, type KeyChange } from "./change-events.ts";
@@ -13,8 +13,8 @@ import { OpenCollections } from "./records/open-collections.ts";
 import { DiscardedKeys } from "./table/discarded-keys.ts";
 import type { KeyStore } from "./table/key-store.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
-import type { Savepoint } from "./savepoint.ts";
-import type { KeptKeys } from "./snapshots/kept-keys.ts";
+import { OldKeys } from "./savepoint/old-keys.ts";
+import type { Savepoint } from "./savepoint/savepoint.ts";
 import type { Staging } from "./staging.ts";
 import { restartStagings } from "./staging-upkeep.ts";
 import { Waiters } from "./waiters.ts";
@@ -71,8 +71,12 @@ export class Timeline {
   mayHaveLostKeys = false;
   /** Null unless the running command may be rolled back. */
   savepoint: Savepoint | null = null;
-  /** Empty; for the next savepoint. */
-  spareKept: KeptKeys | null = null;
+  #oldKeys: OldKeys | null = null;
+
+  /** The keys that the savepoint keeps. */
+  get oldKeys(): OldKeys {
+    return (this.#oldKeys ??= new OldKeys(this.openCollections));
+  }
 
   /** The time of access of a key that is created now. */
   get newAccessMs(): number {
@@ -88,12 +92,7 @@ export class Timeline {
   /** A key is about to be removed. */
   recordRemoval(dbIndex: number, key: ByteString, version: number): void {
     if (this.savepoint === null) this.removedKeys?.add(dbIndex, key, version);
-    else this.#deferRemoval(dbIndex, asString(key), version);
-  }
-
-  /** Apart, because a function with a closure allocates on every call. */
-  #deferRemoval(dbIndex: number, key: string, version: number): void {
-    this.whenFinal(() => this.recordRemoval(dbIndex, key, version));
+    else this.savepoint.deferRemoval(dbIndex, key, version);
   }
 
   /** Takes the revision for a change or removal of the key in `row`, which is announced next. */
@@ -150,9 +149,9 @@ export class Timeline {
 
   /** Takes the revision for a swap of two databases, and announces it. */
   announceSwap(one: number, other: number): void {
-    this.revision += 1;
+    const revision = ++this.revision;
     for (const dbIndex of [one, other]) {
-      this.removedKeys?.swapped(dbIndex, this.revision);
+      this.whenFinal(() => this.removedKeys?.swapped(dbIndex, revision));
       this.announceDatabase(dbIndex);
     }
   }

@@ -58,6 +58,8 @@ export interface Caller {
   readonly seesOneServer?: boolean;
   /** The node itself has issued the command. From feature level 16 on, any other logged command without a `user` is the default user's. */
   readonly isNode?: boolean;
+  /** The client speaks RESP3. Only for a transaction, and in the log from feature level 20 on: the size of its reply depends on it. */
+  readonly speaksResp3?: boolean;
 }
 
 /**

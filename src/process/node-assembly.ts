@@ -165,6 +165,7 @@ export class NodeAssembly {
       announce: () => this.#member?.raft.announceCommit(),
       appliesPastEntries: () => this.#appliesPastEntries,
       published: (channel, message, kind) => this.#gateways.published(channel, message, kind),
+      eventsMissed: () => this.#gateways.eventsMissed(),
     });
     return this.#changes;
   }

@@ -239,7 +239,8 @@ export class ReplyBuffer implements Reply {
   }
 
   /** Nothing may have been sent since `sizeBytes` was read. */
-  truncate(sizeBytes: number): void {
+  truncate(sizeBytes: number, errorCount: number = this.errorCount): void {
+    this.errorCount = errorCount;
     const openBytes = Math.min(this.#to - this.#from, Math.max(0, this.sizeBytes - sizeBytes));
     this.#to -= openBytes;
     while (this.#queuedBytes > sizeBytes) {
@@ -367,6 +368,8 @@ export class ReplyBuffer implements Reply {
     this.flushTo((chunk) => {
       all.set(chunk, at);
       at += chunk.length;
+      // So that a large reply does not take its memory twice.
+      if (all.length > pieceBytes) recordGarbage(chunk.length);
       return chunk.length;
     });
     return all;

@@ -1,7 +1,8 @@
 // Keeps one reply within the memory that its process has left. The reply draws on the budget as it grows. If it does not fit, it is taken back,
 // and an error takes its place; within a transaction, that of the element which was being written.
 //
-// A read is stopped at that point. A logged command runs to its end unaware, because the other replicas write no reply.
+// A read is stopped at that point. A logged command runs to its end unaware, because the other replicas write no reply. The reply of one that
+// changes data is never taken back: it was charged before the changes stayed (engine/limits/room.ts). That holds from feature level 20 on.
 
 import { BudgetError } from "../base/budget.ts";
 import { recordGarbage } from "../base/command-garbage.ts";
@@ -17,6 +18,9 @@ export interface GuardedBuffer {
   resume(): void;
   error(text: string): void;
 }
+
+/** A `logged-read` is in the log, but has a long reply only if it changes nothing, as SORT. */
+export type ReplyKind = "read" | "logged-read" | "write" | "level-19-write";
 
 export type ReplyMemory = Pick<MemoryBudget, "collectGarbage" | "spareBytes" | "take">;
 
@@ -38,7 +42,7 @@ export class ReplyGuard {
   readonly #buffer: GuardedBuffer;
   readonly copyCount: number;
   #memory: ReplyMemory | null = null;
-  #isLogged = false;
+  #kind: ReplyKind = "read";
   /** Where the reply begins in the buffer, and its open element; -1 without one. */
   #from = 0;
   #elementFrom = -1;
@@ -50,17 +54,17 @@ export class ReplyGuard {
     this.copyCount = copyCount;
   }
 
-  /** Unless `isLogged`, writing to the buffer may throw BudgetError from now on. */
-  begin(memory: ReplyMemory | null, isLogged: boolean): void {
+  /** For a read, writing to the buffer may throw BudgetError from now on. */
+  begin(memory: ReplyMemory | null, kind: ReplyKind): void {
     this.#memory = memory;
-    this.#isLogged = isLogged;
+    this.#kind = kind;
     this.#from = this.#buffer.sizeBytes;
     this.#elementFrom = -1;
   }
 
   /** For a buffer whose contents become the reply that `outer` guards. */
   beginWithin(outer: ReplyGuard | undefined): void {
-    if (outer !== undefined) this.begin(outer.#memory, outer.#isLogged);
+    if (outer !== undefined) this.begin(outer.#memory, outer.#kind);
   }
 
   /** Writes the error if the reply was dropped. It never throws. */
@@ -68,7 +72,7 @@ export class ReplyGuard {
     this.#elementFrom = -1;
     if (this.copyCount > 0) this.#fits(0, this.copyCount * (this.#buffer.sizeBytes - this.#from));
     this.#memory = null;
-    if (this.#shortage !== null) this.#writeError(this.#isLogged);
+    if (this.#shortage !== null) this.#writeError(this.#kind === "level-19-write");
   }
 
   beginElement(): void {
@@ -89,13 +93,13 @@ export class ReplyGuard {
     if (this.#isLarge(0)) recordGarbage(garbageBytes);
     if (this.#shortage !== null) return false;
     if (this.#fits(bytes, bytes + garbageBytes)) return true;
-    if (this.#isLogged) return false;
+    if (this.#kind !== "read") return false;
     throw new BudgetError(this.#errorText(false));
   }
 
   #isLarge(addedBytes: number): boolean {
     const sizeBytes = this.#buffer.sizeBytes - this.#from + addedBytes;
-    return this.#shortage !== null || sizeBytes > (this.#isLogged ? freeBytes.logged : freeBytes.read);
+    return this.#shortage !== null || sizeBytes > (this.#kind === "read" ? freeBytes.read : freeBytes.logged);
   }
 
   /** Drops the reply unless it is still small with `addedBytes`, or `takenBytes` are left. */
@@ -103,6 +107,7 @@ export class ReplyGuard {
     const memory = this.#memory;
     if (this.#shortage !== null) return false;
     if (memory === null || !this.#isLarge(addedBytes) || memory.take(takenBytes)) return true;
+    if (this.#kind === "write") return true;
     const from = Math.max(this.#from, this.#elementFrom);
     const heldBytes = this.#buffer.sizeBytes - from;
     this.#shortage = { neededBytes: heldBytes + takenBytes, leftBytes: heldBytes + memory.spareBytes };

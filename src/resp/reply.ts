@@ -14,9 +14,9 @@ export interface Reply {
   /** Errors written so far, those within arrays too, and the text of the last. */
   readonly errorCount: number;
   readonly lastError: string;
-  /** For a reply that is kept as bytes: how many have not been sent, and how to drop all after the first `sizeBytes`. */
+  /** For a reply that is kept as bytes: how many have not been sent, and how to drop all after the first `sizeBytes`, which had `errorCount` errors. */
   readonly sizeBytes?: number;
-  truncate?(sizeBytes: number): void;
+  truncate?(sizeBytes: number, errorCount?: number): void;
   /** For such a reply too. */
   readonly guard?: ReplyGuard;
   /** `+OK` */

@@ -9,6 +9,9 @@ export const scriptErrors = {
 
 export const scriptErrorFor = {
   stopped: (stepsMax: number, idleStepsMax: number): string =>
+    `ERR Script stopped after ${idleStepsMax} steps without a command, or ${stepsMax} in all (script-max-steps). It has changed nothing. Split the work, or raise the limit with CONFIG SET script-max-steps`,
+  // Manual: Only below feature level 20.
+  stoppedHalfWay: (stepsMax: number, idleStepsMax: number): string =>
     `ERR Script stopped after ${idleStepsMax} steps without a command, or ${stepsMax} in all (script-max-steps). Its writes so far remain. Split the work, or raise the limit with CONFIG SET script-max-steps`,
   // Manual: See [the memory of one command](memory.md#the-memory-of-one-command).
   lackedMemory: (leftBytes: number): string =>

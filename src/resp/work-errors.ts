@@ -13,6 +13,9 @@ export const workErrors = {
 } as const;
 
 export const workErrorFor = {
+  // Manual: The command or transaction has changed nothing. See [large replies](memory.md#large-replies).
+  replyTooLong: (bytesMax: number): string =>
+    `ERR The reply of this write would exceed ${humanBytes(bytesMax)}, so it has changed nothing. Ask for less at a time`,
   // Manual: The changes of the command stay. See [large replies](memory.md#large-replies).
   replyDropped: (neededBytes: number, leftBytes: number): string =>
     `ERR The command was run, but its reply was dropped: it needs ${humanBytes(Math.ceil(neededBytes))} of memory or more, and ${humanBytes(Math.max(0, Math.floor(leftBytes)))} are left. Ask for less at a time`,

@@ -79,6 +79,8 @@ export class LuaMachine {
   readonly view: DataView;
   /** An allocation of this run has failed because of `limitHeap`. */
   hasLackedMemory = false;
+  /** The same for `ScriptLimits.memoryPages`. */
+  hasUsedAllMemory = false;
   readonly #words: Int32Array;
   #pagesMax = 0;
   readonly #host: MachineHost;
@@ -131,7 +133,7 @@ export class LuaMachine {
   /** A run begins that may take so much. */
   begin({ stepsMax, idleStepsMax, memoryPages }: ScriptLimits): void {
     this.#words[pagesWord] = this.#pagesMax = memoryPages;
-    this.hasLackedMemory = false;
+    this.hasLackedMemory = this.hasUsedAllMemory = false;
     this.#idleStepsMax = idleStepsMax;
     this.#left = stepsMax;
     this.#grant();
@@ -264,6 +266,11 @@ export class LuaMachine {
     return this.#words[result >> 2]!;
   }
 
+  /** The size of what `evaluate` has given. */
+  lengthOfResult(result: number): number {
+    return this.#words[(result >> 2) + 1]!;
+  }
+
   #imports(): Bun.WebAssembly.Imports {
     const host = this.#host;
     const unused = (): never => {
@@ -298,7 +305,8 @@ export class LuaMachine {
         },
         // The memory has its full size from the beginning.
         emscripten_resize_heap: (end: number): number => {
-          this.hasLackedMemory ||= end >>> 0 <= this.#pagesMax * pageBytes;
+          if (end >>> 0 <= this.#pagesMax * pageBytes) this.hasLackedMemory = true;
+          else this.hasUsedAllMemory = true;
           return 0;
         },
         exit: unused,

@@ -42,6 +42,10 @@ export interface ScriptHost {
   mayCall(args: readonly string[], budget: Budget): boolean | null;
   /** The host has given up the run, which then ends without a reply. */
   readonly isAbandoned?: boolean;
+  /** A run that has lacked memory ends as such, even if the script has caught that. */
+  readonly isWhole?: boolean;
+  /** Is told the size of the script's result before that is read, and may give up the run. */
+  chargeReply?(bytes: number): void;
   /** The reply for a script that ends with this error. */
   errorReply(error: string): string;
   /** `level` is 0 for debugging to 3 for warnings. */
@@ -235,6 +239,11 @@ export class ScriptEngine {
     const error = errorAt(machine.bytes, replyAt);
     this.hasFailed = error !== null;
     if (this.hasFailed && machine.hasLackedMemory) return "lacked-memory";
+    if (this.#host?.isWhole === true) {
+      if (machine.hasLackedMemory || machine.hasUsedAllMemory) return overflowOf(machine);
+      this.#host.heapBytesMax?.(machine.heapBytes);
+      this.#host.chargeReply?.(machine.lengthOfResult(result));
+    }
     if (sink === null || this.#host?.isAbandoned === true) return "replied";
     if (error === null) readValue(machine.bytes, replyAt, this.#writer.protocol, sink);
     else sink.error(this.#host?.errorReply(error) ?? error);

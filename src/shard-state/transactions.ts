@@ -53,8 +53,20 @@ const keptRepliesBytesMax = 16 * 1024 * 1024;
 
 export interface PreparedPart extends Footprint {
   readonly home: ShardId;
-  /** What to run on commit; see shard-entries/cross-shard/messages.ts. */
+  /** The user, a number for `saysNoMemory` and `reserveMemory`, and what to run on commit (shard-entries/cross-shard/messages.ts). */
   readonly texts: readonly string[];
+}
+
+/** Memory is reserved for a part in whole units of this size. Part of feature level 20. */
+const reservedUnitBytes = 1024 * 1024;
+
+/** Whether the memory was full when a part with this second text was prepared. */
+export function saysNoMemory(text: string): boolean {
+  return Number(text) % 2 === 1;
+}
+
+function reservedBytesOf(id: string, { texts }: PreparedPart): number {
+  return isReservation(id) ? 0 : Math.floor(Number(texts[1] ?? 0) / 2) * reservedUnitBytes;
 }
 
 /** For each participant except the home, the texts with which it is to finish. */
@@ -68,6 +80,8 @@ export class Transactions {
   readonly ended = new Map<string, boolean>();
   /** How many parts were ever prepared here. Backups compare it (shard-entries/cross-shard/quiesce.ts). */
   preparedCount = 0;
+  /** What the prepared parts will need when they run. Other operations cannot use it. */
+  memoryBytes = 0;
   /** The locks of all prepared parts. */
   readonly locks = new LockSet();
   /** The keys of all reservations (commands/waiting/reservations.ts). */
@@ -93,9 +107,20 @@ export class Transactions {
   /** Requires that the id is neither prepared nor ended, and that the keys are not locked. */
   prepare(id: string, part: PreparedPart): void {
     this.prepared.set(id, part);
+    this.memoryBytes += reservedBytesOf(id, part);
     if (!isReservation(id)) this.preparedCount++;
     (isReservation(id) ? this.reserved : this.locks).add(part);
     this.revision++;
+  }
+
+  /** Keeps `bytes` for a prepared part until it ends. */
+  reserveMemory(id: string, bytes: number): void {
+    const part = this.prepared.get(id);
+    if (part === undefined || bytes < reservedUnitBytes) return;
+    const number = Number(saysNoMemory(part.texts[1]!)) + 2 * Math.floor(bytes / reservedUnitBytes);
+    const next = { ...part, texts: part.texts.with(1, String(number)) };
+    this.prepared.set(id, next);
+    this.memoryBytes += reservedBytesOf(id, next) - reservedBytesOf(id, part);
   }
 
   /** Releases the locks of a part, and returns it; undefined if none is prepared. A later PREPARE of the id is void. */
@@ -105,6 +130,7 @@ export class Transactions {
     if (!this.ended.has(id) && !isTooNew) this.ended.set(id, isCommitted);
     if (part === undefined) return undefined;
     this.prepared.delete(id);
+    this.memoryBytes -= reservedBytesOf(id, part);
     (isReservation(id) ? this.reserved : this.locks).delete(part);
     if (this.#abandonedIds.delete(id)) this.abandonedLocks.delete(part);
     this.#renewedIds.delete(id);

@@ -24,6 +24,7 @@ import {
   originBytes,
   returnableBits,
   sawOneServer,
+  spokeResp3,
   wasNode,
   withCaller,
   withOrigin,
@@ -102,6 +103,7 @@ export class BatchItem implements LoggedCall {
       ...((flags & sawOneServer) === 0 ? {} : { seesOneServer: true }),
       ...((flags & hadNoDiskSpace) === 0 ? {} : { noDiskSpace: true }),
       ...((flags & wasNode) === 0 ? {} : { isNode: true }),
+      ...((flags & spokeResp3) === 0 ? {} : { speaksResp3: true }),
     };
     this.#knownFlags = flags;
     return (this.#knownCaller = caller);

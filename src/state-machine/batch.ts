@@ -4,8 +4,8 @@
 //   then one item after another:
 //   u8  kind: 1 = command, + 1 with a caller, + 2 with an origin, + 4 or + 8 if it is the first or a next returnable one
 //   u8  database   u32 argument count
-//   the caller: u8 1 if memory was short, + 2 if its scripts may run long, + 4 if it sees one server, + 8 if it is the node
-//               u16 length, name of the user
+//   the caller: u8 1 if memory was short, + 2 if its scripts may run long, + 4 if it sees one server, + 8 if it is the node,
+//               + 16 if a disk was short, + 32 if it speaks RESP3   u16 length, name of the user
 //   the origin: u32 node   u32 u32 number of the request, high half first
 //   per argument: u32 length, bytes                                  (all integers little endian)
 //
@@ -33,6 +33,7 @@ export const mightRunLong = 2;
 export const sawOneServer = 4;
 export const wasNode = 8;
 export const hadNoDiskSpace = 16;
+export const spokeResp3 = 32;
 export const itemHeaderBytes = 6;
 export const callerHeaderBytes = 3;
 export const originBytes = 12;
@@ -187,7 +188,7 @@ export function itemBytesOf({ caller, origin = null }: LoggedCall, args: Argumen
 /** Returns where the next field goes. */
 function writeCaller(
   buffer: Buffer,
-  { user, noMemory, noDiskSpace, mayRunLong, seesOneServer, isNode }: Caller,
+  { user, noMemory, noDiskSpace, mayRunLong, seesOneServer, isNode, speaksResp3 }: Caller,
   at: number,
 ): number {
   assert(user.length <= userBytesMax, "a user whose name fits into an entry");
@@ -196,6 +197,7 @@ function writeCaller(
     (noDiskSpace === true ? hadNoDiskSpace : 0) +
     (mayRunLong ? mightRunLong : 0) +
     (seesOneServer === true ? sawOneServer : 0) +
+    (speaksResp3 === true ? spokeResp3 : 0) +
     (isNode === true ? wasNode : 0);
   buffer[at + 1] = user.length;
   buffer[at + 2] = user.length >>> 8;

@@ -285,7 +285,7 @@ export class StateMachine {
     this.#position++;
     if (this.#answered !== null) this.#followAnswered(this.#answered);
     const { sizeBytes } = reply;
-    guardLoggedReply(reply, call, this.#events.memoryBudget);
+    guardLoggedReply(reply, call, this.#keyspace, this.#events.memoryBudget);
     try {
       const waiterId =
         this.#plan === null ? this.#execution.run(call, reply) : this.#runAsPlanned(this.#plan, call, reply);
@@ -302,7 +302,7 @@ export class StateMachine {
   /** Runs a read on the applied state. Returns as `run`. */
   read(call: Call, reply: Reply, options: ReadOptions): number {
     if (!this.isLoaded) return (reply.error(errors.loading), 0);
-    reply.guard?.begin(this.#events.memoryBudget, false);
+    reply.guard?.begin(this.#events.memoryBudget, "read");
     const waiterId = this.#execution.read(call, reply, options);
     reply.guard?.end();
     return waiterId;

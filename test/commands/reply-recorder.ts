@@ -44,6 +44,16 @@ export class ReplyRecorder implements Reply {
     return reply;
   }
 
+  /** Counts whole replies in the place of bytes. */
+  get sizeBytes(): number {
+    return this.replies.length;
+  }
+
+  truncate(count: number): void {
+    this.replies.length = count;
+    this.#open.length = 0;
+  }
+
   ok(): void {
     this.#add({ kind: "simple", text: "OK" });
   }

@@ -18,7 +18,7 @@ function guarded(limitBytes, isLogged, copyCount = 0) {
     collectGarbage: () => undefined,
   };
   buffer.simple("before");
-  buffer.guard.begin(memory, isLogged);
+  buffer.guard.begin(memory, isLogged ? "level-19-write" : "read");
   return buffer;
 }
 

@@ -1,6 +1,7 @@
 // The work of commands on single elements and ranges of hashes, sets and sorted sets. A large collection finds an element by its hash or in
 // a tree; a small one is a listpack, which is searched from its beginning.
 
+import { copiedPageBytes } from "../../keyspace/savepoint/kept-sizes.ts";
 import type { Collection } from "../../values/collections/collection.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
@@ -18,6 +19,11 @@ export const stepsPerScoredInsertion = 60;
 const orderedByte = 4 * scannedByte;
 /** For a score in a reply. */
 const stepsPerFormattedValue = 15;
+
+/** What a removal changes: the element's text, its row and its place in the index, and those of the element that takes its row. */
+const removedPages = 4;
+/** For `Database.willChange`. */
+export const removedMemberBytes: number = removedPages * copiedPageBytes;
 
 /** Every `stride` arguments after the key name an element. */
 function searches(stride: number, terms: Partial<Work> = {}): Work {
@@ -53,6 +59,7 @@ export const findsPositions = searches(1, { perReplyValue: 150 });
 export const changesElements = plainWith({
   perCall: 60,
   perArgument: 40,
+  copiedPages: removedPages,
   before(call) {
     const value = call.collectionAt(1);
     return (
@@ -82,14 +89,15 @@ export const removesMembers = plainWith({ ...changesElements, perArgumentByte: o
 /** SADD; HSET and its variants; ZADD and ZINCRBY; GEOADD. */
 export const addsMembers = insertions(1);
 export const setsFields = insertions(2);
-export const setsExpiringFields = insertions(2, { perArgument: 40 });
-export const setsScores = insertions(2, { perArgument: 30, perArgumentByte: orderedByte });
+export const setsExpiringFields = insertions(2, { perArgument: 40, copiedPages: removedPages });
+export const setsScores = insertions(2, { perArgument: 30, perArgumentByte: orderedByte, copiedPages: 2 });
 export const setsPositions = insertions(3, { perArgumentByte: orderedByte });
 
 /** SMOVE. */
 export const movesMember = plainWith({
   perCall: 200,
   perArgumentByte: 2 * scannedByte,
+  copiedPages: 2 * removedPages,
   before(call) {
     const target = call.collectionAt(2);
     if (target !== undefined && isPacked(target)) call.saved = target.size;

@@ -6,10 +6,10 @@ import { plainWith } from "../../engine/limits/work.ts";
 import { storesValue } from "./strings.ts";
 
 /** Elements are pushed to one end of the list. */
-export const pushesElements = plainWith({ ...storesValue, perCall: 50, perArgument: 20 });
+export const pushesElements = plainWith({ ...storesValue, perCall: 50, perArgument: 20, copiedPages: 0 });
 
 /** Elements are popped from one end of a list, and may be pushed to another list. */
-export const popsElements = plainWith({ perCall: 50, perReplyValue: 20 });
+export const popsElements = plainWith({ perCall: 50, perReplyValue: 20, copiedPages: 0 });
 
 /** The list in `args[1]` is walked up to an index or an element. */
 export const walksList = plainWith({ perCall: 50, before: countListVisits });

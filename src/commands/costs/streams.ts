@@ -25,6 +25,9 @@ const stepsPerStaleEntry = 1500;
 const stepsPerHashedText = 400;
 const stepsPerHashedByte = 3;
 
+/** For `Database.willChange`: a pending entry is in three trees, in each of which its neighbours are copied. */
+export const changedPendingBytes = 2048;
+
 function walks(keyAt: number, terms: Partial<Work> = {}): Work {
   return plainWith({
     perCall: 60,
@@ -49,7 +52,12 @@ export const claimsEntries: Work = {
 };
 
 /** XADD. */
-export const addsEntry = walks(1, { perCall: 300, perArgumentByte: 2 * copiedByte, after: hashingSteps });
+export const addsEntry = walks(1, {
+  perCall: 300,
+  perArgumentByte: 2 * copiedByte,
+  after: hashingSteps,
+  copiedPages: 0,
+});
 
 /** XDELEX and XACKDEL, whose options begin at `optionsAt`. DELREF and ACKED look for each ID in each group. */
 export function deletesEntries(optionsAt: number): Work {

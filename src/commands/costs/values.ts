@@ -12,7 +12,7 @@ const stepsPerEmptyDatabase = 1500;
 const expansionMax = 88;
 
 /** A key is created or removed, or its expiry time changed. */
-export const changesKeys = plainWith({ perCall: 60, perArgument: 15 });
+export const changesKeys = plainWith({ perCall: 60, perArgument: 15, copiedPages: 0 });
 
 /** RENAME and MOVE, which take constant time unless the value's type says otherwise. */
 export const renamesKey = plainWith({

@@ -8,7 +8,13 @@ import { CountMinSketch } from "../../values/count-min/count-min-sketch.ts";
 import { mergeInto, type Term } from "../../values/count-min/merging.ts";
 import { announceCells, mapItems } from "../../values/sketches/cells.ts";
 import { countMax, stepsPerItem } from "../../values/sketches/grid.ts";
-import { existing, integerOf, positionOfKeyword, writeFigures } from "../sketches/definition.ts";
+import {
+  existing,
+  integerOf,
+  positionOfKeyword,
+  writeFigures,
+  rewritesSketch,
+} from "../sketches/definition.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { countMinCommand, countMinErrors } from "./definition.ts";
 
@@ -68,6 +74,7 @@ const query = countMinCommand({
 
 const merge = countMinCommand({
   name: "cms.merge",
+  work: rewritesSketch,
   summary: "Replaces the counts of a count-min sketch by a weighted sum of sketches of its size.",
   complexity: "O(N*K) with N counters and K sources",
   flags: ["write", "denyoom"],

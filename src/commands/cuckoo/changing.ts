@@ -6,7 +6,7 @@ import type { DataContext } from "../../engine/context.ts";
 import type { Growth } from "../../engine/shard-facts.ts";
 import { CuckooFilter, type Outcome } from "../../values/cuckoo/cuckoo-filter.ts";
 import { dataBytesFor, type Header } from "../../values/cuckoo/header.ts";
-import { bytesUnlessRefused, checkSketchSize } from "../sketches/definition.ts";
+import { bytesUnlessRefused, checkSketchSize, rewritesSketch } from "../sketches/definition.ts";
 import { findCollection, holds, keepCollection } from "../typed-entry.ts";
 import { defaultHeader, type Insertion, readInsertion, readReservation } from "./creation-options.ts";
 import { cuckooCommand, cuckooErrors, newFilter, perItem } from "./definition.ts";
@@ -107,6 +107,7 @@ const remove = cuckooCommand({
   ...onBytes(({ budget, db, reply }, args) => {
     const entry = db.find(args[1]!);
     if (entry === undefined || !holds(entry, CuckooFilter)) return reply.error(cuckooErrors.notFoundToDelete);
+    if (entry.value.mayCompactSoon) db.willChange(entry, Infinity);
     const isDeleted = entry.value.delete(args[2]!, budget);
     if (isDeleted) db.changed(entry);
     reply.boolean(isDeleted);
@@ -115,6 +116,7 @@ const remove = cuckooCommand({
 
 const compact = cuckooCommand({
   name: "cf.compact",
+  work: rewritesSketch,
   summary: "Moves the items of a cuckoo filter to its older sub-filters, and drops the emptied ones.",
   complexity: "O(N*S) with N slots and S sub-filters",
   // RedisBloom declares it as a read.

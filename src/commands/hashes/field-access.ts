@@ -1,5 +1,6 @@
 // Setting or reading fields and changing their expiry in one command: HSETEX, HGETEX, and HGETDEL, which deletes them.
 
+import { chargeElements } from "../../engine/limits/reply-charge.ts";
 import { redis8Level } from "../../base/version.ts";
 import { fieldExpiriesBytes, fieldExpiryBytes } from "../../values/collections/data-size.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
@@ -161,8 +162,16 @@ function answerAndChange(
   hash: HashValue | undefined,
   fields: readonly string[],
   change: FieldChange | null,
-  { db, reply }: DataContext,
+  context: DataContext,
 ): boolean {
+  const { db, reply } = context;
+  if (hash !== undefined && context.attempts.needsLimits)
+    chargeElements(context, (output) => {
+      for (const field of change === deleting ? new Set(fields) : fields) {
+        const position = hash.positionOf(field);
+        if (position >= 0) hash.writeValue(position, output);
+      }
+    });
   let isChanged = false;
   reply.array(fields.length);
   for (const field of fields) {

@@ -1,5 +1,6 @@
 // Commands that change arrays inside documents.
 
+import { chargeReply } from "../../engine/limits/reply-charge.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
@@ -94,7 +95,11 @@ const pop = jsonCommand({
         edit.admitMoves(matches, ({ value: array }) => array.length - nearestIn(array, wanted));
         for (const { value: array } of matches)
           if (array.length > 0)
-            formatJson(array[nearestIn(array, wanted)]!, compact, matches.length > 1 ? budget : null);
+            chargeReply(
+              context,
+              formatJson(array[nearestIn(array, wanted)]!, compact, matches.length > 1 ? budget : null)
+                .length,
+            );
       },
       apply(edit, { value: array }) {
         if (array.length === 0) return null;

@@ -4,7 +4,7 @@ import { documentsLevel } from "../../base/version.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { errors } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
-import type { Edit } from "../../values/json/editing.ts";
+import { Edit } from "../../values/json/editing.ts";
 import { JsonValue, packedBytesMax } from "../../values/json/json-value.ts";
 import { JsonError } from "../../values/json/json.ts";
 import { type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
@@ -57,6 +57,7 @@ export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): Data
 export function workOf(walksDocument: boolean, keyStep: number = Infinity): Work {
   return plainWith({
     perCall: 150,
+    copiedPages: 0,
     perArgumentByte: stepsPerTextByte,
     perReplyValue: 10,
     perReplyByte: stepsPerTextByte,
@@ -103,4 +104,10 @@ export function keepEdit({ db }: DataContext, entry: KeyEntry, edit: Edit): void
 function typed(entry: KeyEntry | undefined): TypedEntry<JsonValue> | undefined {
   if (entry === undefined || holds(entry, JsonValue)) return entry;
   throw new JsonError(errors.wrongType, jsonErrors.wrongType);
+}
+
+/** Begins to change the document of a key. Its changes may throw BudgetError if they have a savepoint. */
+export function editOf({ budget, db, keyspace }: DataContext, entry: TypedEntry<JsonValue>): Edit {
+  const isKept = keyspace.savepoint !== null && entry.value.bytes > packedBytesMax;
+  return new Edit(entry.value, budget, isKept ? (bytes) => db.willChange(entry, bytes) : null);
 }

@@ -6,13 +6,13 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { Edit, innermostFirst } from "../../values/json/editing.ts";
+import { type Edit, innermostFirst } from "../../values/json/editing.ts";
 import { type Json, JsonError } from "../../values/json/json.ts";
 import type { Match } from "../../values/json/path-selection.ts";
 import { parseCommandPath } from "../../values/json/path-syntax.ts";
 import { requireUnlessSmall } from "../../values/working-memory.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { existing, findDocument, keepEdit } from "./definition.ts";
+import { editOf, existing, findDocument, keepEdit } from "./definition.ts";
 
 /** What is kept of each match until the reply, and what its change leaves behind. */
 const bytesPerResult = 300;
@@ -46,7 +46,7 @@ export function changeValues<Value extends Json, Result>(
 ): Outcome<Result> {
   const path = parseCommandPath(pathText);
   const entry = existing(findDocument(context, name));
-  const edit = new Edit(entry.value, context.budget);
+  const edit = editOf(context, entry);
   const all = edit.select(path);
   const matches = all.filter((match): match is TypedMatch<Value> => change.accepts(match.value));
   if (path.isLegacy && matches.length === 0) throw new JsonError(jsonErrors.noPathOr(change.problem));

@@ -26,6 +26,7 @@ import { nameSizeOf, Size } from "../../values/json/sizes.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import {
+  editOf,
   allowForDocuments,
   existing,
   findDocument,
@@ -140,7 +141,7 @@ function assign(context: DataContext, assignment: Assignment): boolean {
     context.db.set(assignment.name, newDocument(assignment));
     return true;
   }
-  const edit = new Edit(entry.value, context.budget);
+  const edit = editOf(context, entry);
   const isChanged = apply(edit, targetUnlessTooDeep(context, edit, assignment), assignment);
   if (isChanged) keepEdit(context, entry, edit);
   return isChanged;
@@ -166,11 +167,12 @@ function assignAll(context: DataContext, all: readonly Assignment[]): boolean {
   let documentBytes = 0;
   try {
     for (const [name, own] of Map.groupBy(all, (assignment) => assignment.name)) {
-      let document = findDocument(context, name)?.value;
+      const entry = findDocument(context, name);
+      let document = entry?.value;
       if (document === undefined) done.set(own[0]!, (document = newDocument(own.shift()!)));
       if (own.length === 0) continue;
       allowForDocuments(context, (documentBytes += document.bytes));
-      const edit = new Edit(document, budget);
+      const edit = entry === undefined ? new Edit(document, budget) : editOf(context, entry);
       edit.allowUndo();
       edits.push(edit);
       for (const assignment of own)
@@ -251,7 +253,7 @@ const remove = {
     const entry = findDocument(context, args[1]!);
     if (entry === undefined) return reply.integer(0);
     if (wanted.segments.length === 0) return reply.integer(Number(db.remove(entry.key, "json.del")));
-    const edit = new Edit(entry.value, context.budget);
+    const edit = editOf(context, entry);
     const matches = outermost(edit.select(wanted));
     if (matches.length > 0) {
       edit.remove(matches);
@@ -274,7 +276,7 @@ const clear = jsonCommand({
   run(context, args) {
     if (args.length > 3) throw new JsonError(errorFor.wrongArity("json.clear"));
     const entry = existing(findDocument(context, args[1]!));
-    const edit = new Edit(entry.value, context.budget);
+    const edit = editOf(context, entry);
     const found = edit.select(parseCommandPath(args[2] ?? legacyRoot));
     const matches = outermost(found.filter((match) => countOf(match.value) !== 0));
     edit.ownPlaces(matches);

@@ -1,5 +1,6 @@
 // Giving a value another name or another database: RENAME, RENAMENX, COPY, MOVE. The deadline goes along.
 
+import { copyOfValue } from "../../keyspace/value-copy.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { onlyDatabase } from "../../engine/permissions/databases.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
@@ -65,7 +66,7 @@ const copy = dataCommand({
   summary: "Copies the value and the TTL of a key to another name or database.",
   since: "6.2.0",
   group: "generic",
-  complexity: "O(N) with N elements of a collection, O(1) for a string",
+  complexity: "O(N) with N bytes of the value",
   flags: ["write", "denyoom"],
   effects(context, args) {
     const type = context.db.peek(args[1]!, true)?.type ?? "string";
@@ -101,8 +102,7 @@ const copy = dataCommand({
     const entry = db.read(args[1] ?? "");
     if (entry === undefined) return reply.integer(0);
     if (options.target.find(name) !== undefined && !options.replace) return reply.integer(0);
-    const source = entry.value;
-    const value = source instanceof JsonValue ? source.copy(context.budget) : forkOf(source);
+    const value = copyFor(context, entry.value);
     if (!isString(value)) collectionTypes[value.type].links?.clear(value);
     const oldType = db.details.oldTypeOf(options.target, name);
     store(options.target, name, value, entry);
@@ -168,17 +168,24 @@ function moveEntry(entry: KeyEntry, { from, to, name, event }: Relocation): void
   const { type } = entry;
   const oldType = to.details.oldTypeOf(to, name);
   from.release(entry);
-  store(to, name, entry.value, entry);
+  from.moved(entry, to, store(to, name, entry.value, entry));
   from.remove(entry.key, `${event}_from`);
   to.notice(name, `${event}_to`);
   to.details.overwritten(to, name, oldType, type);
 }
 
 /** Puts `value` under `name`, with the deadline and the encoding of `like`; the caller says what notifications call that. */
-function store(database: Database, name: string, value: Value, like: KeyEntry): void {
+function copyFor({ budget, keyspace, room }: DataContext, source: Value): Value {
+  if (source instanceof JsonValue) return source.copy(budget);
+  if (!keyspace.rules.undoesOperations) return forkOf(source);
+  return copyOfValue(source, budget, (bytes) => room.residentOf(bytes));
+}
+
+function store(database: Database, name: string, value: Value, like: KeyEntry): KeyEntry {
   const stored = database.setAnew(name, value, "");
   stored.rawEncoded = like.rawEncoded;
   if (like.expireAtMs !== 0) database.setExpiry(stored, like.expireAtMs, "");
+  return stored;
 }
 
 interface CopyOptions {

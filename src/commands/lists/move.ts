@@ -1,6 +1,7 @@
 // An element that goes from one list to another, or to the other end of the same: LMOVE and RPOPLPUSH, and BLMOVE and
 // BRPOPLPUSH, which wait for it.
 
+import { chargePop } from "./pop-charge.ts";
 import { lacksFirstKey } from "../../engine/slots/pops.ts";
 import { asString, equalsString } from "../../base/byte-range.ts";
 import type { Arguments } from "../../base/argument-views.ts";
@@ -137,6 +138,7 @@ function moveElement(context: DataContext, args: Arguments, from: ListEnd, to: L
   const destinationKey = args[2] ?? "";
   const destinationEntry = findCollection(context, destinationKey, ListValue);
   if (destinationEntry === null) return true;
+  chargePop(context, sourceEntry.value, from, 1);
   const text = popFrom(sourceEntry.value, from);
   const list = valueOrNew(context, destinationEntry, ListValue);
   list.expect(text.length);

@@ -1,5 +1,6 @@
 // Elements that leave a list at one of its ends: LPOP, RPOP, and LMPOP, which takes the first list that there is.
 
+import { chargePop } from "./pop-charge.ts";
 import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { ListValue } from "../../values/list/list-value.ts";
@@ -68,6 +69,7 @@ function pop(context: DataContext, args: Arguments, end: ListEnd): void {
   const entry = findCollection(context, args[1] ?? "", ListValue);
   if (entry === null) return;
   if (entry === undefined) return context.reply.nil();
+  chargePop(context, entry.value, end, 1);
   entry.value.popTo(context.reply, end === "right");
   context.db.changed(entry, popEvents[end]);
 }
@@ -81,6 +83,7 @@ function popCounted(context: DataContext, args: Arguments, end: ListEnd): void {
   if (entry === null) return;
   if (entry === undefined) return reply.nilArray();
   if (wanted === 0) return reply.array(0);
+  chargePop(context, entry.value, end, Number(wanted));
   popMany(context, entry, end, Number(wanted));
 }
 
@@ -88,6 +91,7 @@ function popCounted(context: DataContext, args: Arguments, end: ListEnd): void {
 export function popFirstList(context: DataContext, { keys, end, count }: PopArguments<ListEnd>): boolean {
   const entry = findFirstCollection(context, keys, ListValue);
   if (entry === null || entry === undefined) return entry === null;
+  chargePop(context, entry.value, end, count);
   context.reply.array(2);
   context.reply.bulk(entry.key);
   if (context.effects.isOn)

@@ -1,5 +1,6 @@
 // Elements of a list by what they are: LPOS, LREM, LINSERT.
 
+import { copiedPageBytes } from "../../keyspace/savepoint/kept-sizes.ts";
 import { asString } from "../../base/byte-range.ts";
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { soughtText } from "../../values/collections/listpack-entry.ts";
@@ -64,6 +65,7 @@ const lrem = dataCommand({
     if (entry === null) return;
     if (entry === undefined) return reply.integer(0);
     const limit = count === 0 ? Infinity : Math.abs(Number(count));
+    context.db.willChange(entry, Math.min(limit, entry.value.size) * copiedPageBytes);
     const removed = entry.value.removeEqual(asString(args[3]!), limit, count < 0);
     if (removed > 0) context.db.changed(entry);
     reply.integer(removed);

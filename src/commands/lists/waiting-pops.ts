@@ -1,5 +1,6 @@
 // Elements that leave a list as soon as there is one: BLPOP, BRPOP and BLMPOP.
 
+import { chargePop } from "./pop-charge.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -95,6 +96,7 @@ function popOne(context: DataContext, args: readonly string[], end: ListEnd): vo
   const entry = findFirstCollection(context, keys, ListValue);
   if (entry === null) return;
   if (entry === undefined) return waitOrAnswerNull(context, { type: "list", keys, deadlineMs, args });
+  chargePop(context, entry.value, end, 1);
   const text = popFrom(entry.value, end);
   context.db.changed(entry, popEvents[end]);
   if (context.effects.isOn) context.effects.add(context.dbIndex, [popNames[end], entry.key]);

@@ -9,7 +9,8 @@ import { errorOfUnexecutedScript, type MissingKey } from "../../engine/slots/mis
 import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
 import { crossShardErrors, scriptNeedsKeyMark } from "../../resp/cross-shard-errors.ts";
-import { shortageError } from "../../engine/limits/memory-guard.ts";
+import { Level19Room } from "../../engine/limits/level-19-room.ts";
+import { shortageOf } from "../../engine/limits/memory-guard.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -22,12 +23,10 @@ import type { DataContext } from "../../engine/context.ts";
 import type { FoundCommand } from "../../engine/table.ts";
 import { WorkMeter } from "../../engine/limits/meter.ts";
 import { permissionSteps } from "../costs/permissions.ts";
-import { argumentSteps, plain, replySteps, type Work } from "../../engine/limits/work.ts";
+import { argumentSteps, plain, replySteps } from "../../engine/limits/work.ts";
 import { effortOf, stepsPerMember, takesEffort } from "./effort.ts";
 import type { KeySampler } from "./key-sampler.ts";
 import { declaredKeysOf } from "./script-keys.ts";
-import type { Collection } from "../../values/collections/collection.ts";
-import { recordOf } from "../../values/table.ts";
 import { innerRefusalForLostKey } from "../../engine/lost-keys.ts";
 
 /** A command that costs less is run without a look at the budget: the script stops right after it. */
@@ -36,8 +35,6 @@ const checkedStepsMin = 10_000;
 const garbageBytesPerStep = 32 / stepsPerMember;
 /** A script that runs on guessed values may take so many more steps, plus as many as it has taken before. Part of feature level 17. */
 const guessedStepsMin = 2_000_000;
-/** About 300 small writes. Part of feature level 19. */
-const undoneStepsMax = 50_000;
 const noArguments: Arguments = [];
 
 /** What a script may do beyond its own computing. */
@@ -71,8 +68,6 @@ export class CommandHost implements ScriptHost {
   unexecutedError: string | null = null;
   /** For a read: what its process had left when the script began. */
   #readBytesMax = 0;
-  /** The charges of its writes, while it is an attempt only so that a refusal for memory can undo it; else null. */
-  undoneSteps: number | null = null;
   /** Commands that every script has been found to be allowed to call, unless its caller or its flags forbid it. */
   readonly #allowed = new WeakSet<FoundCommand>();
 
@@ -113,6 +108,16 @@ export class CommandHost implements ScriptHost {
     return heapBytes + allowance.leftBytes;
   }
 
+  get isWhole(): boolean {
+    return this.#context!.attempts.isLimited;
+  }
+
+  /** Within another command, that one counts the reply. */
+  chargeReply(bytes: number): void {
+    const { attempts, mayWait } = this.#context!;
+    if (mayWait && attempts.isLimited) attempts.admitsReply(bytes);
+  }
+
   call(args: GivenArguments, reply: ValueWriter, budget: Budget): void {
     this.steps = 0;
     this.garbageBytes = 0;
@@ -130,6 +135,7 @@ export class CommandHost implements ScriptHost {
     if (refusal !== null) {
       context.innerCalls.refused(stringsOf(args), refusal);
       reply.error(refusal);
+      if (this.isAbandoned) this.steps = budget.stepsLeft + 1;
       return this.#chargePlainly(args, reply);
     }
     if (found.kind === "error") return;
@@ -187,23 +193,14 @@ export class CommandHost implements ScriptHost {
     const before = work.before === null ? 0 : work.before(meter);
     this.steps += argumentSteps(work, meter.views) + before;
     if (this.#exceeds(budget)) return;
-    if (this.undoneSteps !== null && goesThroughLog(command)) this.#limitUndo(work);
+    const { allowance, attempts } = this.#context!;
+    const isUndone =
+      allowance instanceof Level19Room && allowance.undoneSteps !== null && goesThroughLog(command);
+    if (isUndone && allowance.endsUndo(this.steps, work, meter.collectionAt(1))) attempts.keep();
     this.#execute(command, args, reply);
     const after = meter.visitSteps() + (work.after === null ? 0 : work.after(meter, reply));
     this.steps += replySteps(work, reply) + after;
     this.garbageBytes = (work.perCall - plain.perCall + before + after) * garbageBytesPerStep;
-  }
-
-  /** An attempt keeps a copy of all that changes, and the memory is nearly full. So a script that changes much can no longer be undone. */
-  #limitUndo({ after, perCounted }: Work): void {
-    const { allowance, attempts } = this.#context!;
-    this.undoneSteps! += this.steps;
-    const value = this.#meter.collectionAt(1);
-    const isLarge = value !== undefined && value.dataBytes > allowance.leftBytes / 2;
-    const mayCopyAll = isLarge && (after !== null || perCounted > 0 || !hasPages(value));
-    if (this.undoneSteps! <= undoneStepsMax && !mayCopyAll) return;
-    this.undoneSteps = null;
-    attempts.keep();
   }
 
   #execute(command: DataCommand, args: GivenArguments, reply: ValueWriter): void {
@@ -279,7 +276,7 @@ export class CommandHost implements ScriptHost {
       !this.#hasWritten &&
       found.command.flags.includes("denyoom")
     ) {
-      return shortageError(this.#context.caller);
+      return shortageOf(this.#context);
     }
     return null;
   }
@@ -309,8 +306,4 @@ export class CommandHost implements ScriptHost {
     command.runInScript(context, args);
     this.#dbIndex = context.dbIndex;
   }
-}
-
-function hasPages(value: Collection): boolean {
-  return recordOf(value).snapshot.readTables !== undefined;
 }

@@ -1,21 +1,22 @@
 // Running a script or a function for a client: whether it may run at all, and what the client is told when it does not come to its
-// end. What it had changed until then stays changed, on every replica alike, unless it is an attempt that is rolled back.
+// end. After an error of its own, what it had changed stays changed, as in Redis. When a limit stops it, it is rolled back.
 
-import { recordGarbage } from "../../base/command-garbage.ts";
 import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { configuredLimits, type ScriptLimits, tightLimits, wideLimits } from "../../script/limits.ts";
 import type { Program, ScriptArguments } from "../../script/script-engine.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
-import { shortageError } from "../../engine/limits/memory-guard.ts";
+import { Level19Room } from "../../engine/limits/level-19-room.ts";
+import { shortageOf } from "../../engine/limits/memory-guard.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { scriptErrorFor, scriptErrors } from "../../resp/script-errors.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { needsAttempt, refuseForObstacle } from "../../engine/slots/attempts.ts";
+import { needsAttempt, type Obstacle, refuseForObstacle } from "../../engine/slots/attempts.ts";
 import { CommandHost } from "./command-host.ts";
 import { engines } from "../../engine/scripts/programs.ts";
 import { KeySampler } from "./key-sampler.ts";
+import { runBelowLevel20 } from "./level-19-run.ts";
 import { scriptId } from "./script-id.ts";
 import { declaredKeysOf, firstKeyAt, keyCountAt } from "./script-keys.ts";
 import type { ScriptFlag } from "../../engine/scripts/first-line.ts";
@@ -43,9 +44,6 @@ export function keyCountOf(args: Arguments, notANumber: string): number | string
   return count < 0 ? errors.keyCountNegative : Number(count);
 }
 
-/** What a script that can be undone has copied of the large values that it has changed. */
-const garbagePerAttempt = 128 * 1024;
-
 /** The command that runs a script. With `isReadOnly` that may change nothing. */
 interface ScriptCall {
   readonly args: Arguments;
@@ -55,35 +53,25 @@ interface ScriptCall {
 
 /** Runs `runnable` with the keys and arguments of the command. */
 export function runScript(context: DataContext, runnable: Runnable, call: ScriptCall): void {
-  const isForKeys = needsAttempt(context);
-  const isForMemory = context.isLogged && context.mayWait && context.allowance.isNearlyUsedUp;
-  if (isForKeys || (isForMemory && context.keyspace.savepoint === null))
-    runAttempt(context, runnable, call, isForKeys);
-  else runOnce(context, runnable, call);
-}
-
-/** A script that fails because a call was refused for memory is undone, or a worker would lose each job that it has popped before. */
-function runAttempt(context: DataContext, runnable: Runnable, call: ScriptCall, isForKeys: boolean): void {
   const { allowance, attempts } = context;
-  const { refusedCount } = allowance;
-  const isRefused = (): boolean =>
-    allowance.refusedCount > refusedCount && engines[runnable.program.variant].hasFailed;
-  host.undoneSteps = isForKeys ? null : 0;
-  const obstacle = attempts.run(
-    () => runOnce(context, runnable, call),
-    (found) => found === null && !isRefused(),
-  );
-  host.undoneSteps = null;
-  if (!isForKeys) recordGarbage(garbagePerAttempt);
+  const isForKeys = needsAttempt(context);
+  const run = (): void => runOnce(context, runnable, call);
+  let obstacle: Obstacle | null = null;
+  if (allowance instanceof Level19Room) obstacle = runBelowLevel20(context, allowance, runnable.program, run);
+  else if (isForKeys || (context.mayWait && attempts.needsLimits))
+    obstacle = attempts.runCommand(run, isForKeys);
+  else run();
   if (obstacle !== null) refuseForObstacle(context, obstacle, declaredKeysOf(call.args));
 }
 
 function runOnce(context: DataContext, runnable: Runnable, call: ScriptCall): void {
-  const { reply } = context;
+  const { attempts, caller, reply } = context;
   const { program, flags, functionName } = runnable;
-  const refusal = flags === null ? null : refusalFor(context, flags, call.isReadOnly);
-  if (refusal !== null) return reply.error(refusal);
-  if (wasStopped(context, runnable)) return reply.error(scriptErrors.refusedAfterStop);
+  if (flags !== null && !flags.has("no-writes")) {
+    if (call.isReadOnly) return reply.error(errors.scriptMayWrite);
+    if (caller.noMemory && !flags.has("allow-oom")) return reply.error(shortageOf(context));
+  }
+  if (wasStopped(context, runnable)) return attempts.refuseCall(scriptErrors.refusedAfterStop);
   host.begin(
     context,
     {
@@ -105,18 +93,21 @@ function runOnce(context: DataContext, runnable: Runnable, call: ScriptCall): vo
   const trial = context.part?.trial;
   if (trial !== undefined) {
     trial.stepsLeft -= engines[program.variant].stepsTaken;
-    if (outcome === "stopped") context.attempts.stop(stoppedError(args.limits));
+    if (outcome === "stopped") attempts.stop(stoppedError(context, args.limits));
   }
   if (host.unexecutedError !== null) return reply.error(host.unexecutedError);
   // Within another command, the reply counts only if the attempt is kept.
-  if (context.attempts.isStopped)
+  if (attempts.isStopped)
     return context.mayWait ? undefined : reply.error(crossShardErrors.scriptNeedsShards);
-  if (outcome === "overflowed") reply.error(errors.scriptOverflowed);
+  if (outcome === "overflowed") attempts.refuseCall(errors.scriptOverflowed);
   if (outcome === "lacked-memory")
-    reply.error(scriptErrorFor.lackedMemory(engines[program.variant].heapBytesMax));
+    attempts.refuseCall(scriptErrorFor.lackedMemory(engines[program.variant].heapBytesMax));
   if (outcome !== "stopped") return;
-  reply.error(stoppedError(args.limits));
-  context.keyspace.whenFinal(noteStop.bind(null, context, scriptId(runnable.sha, functionName)));
+  const note = noteStop.bind(null, context, scriptId(runnable.sha, functionName));
+  // The note outlasts the rollback, unless the script may have gone astray on guessed values.
+  if (attempts.isLimited && context.part?.isGuessing?.() !== true) note();
+  else context.keyspace.whenFinal(note);
+  attempts.refuseCall(stoppedError(context, args.limits));
 }
 
 function wasStopped(
@@ -146,19 +137,8 @@ function limitsFor({ caller, keyspace, part }: DataContext): ScriptLimits {
   return keyspace.rules.limitsWork ? configuredLimits(keyspace.limits.scriptSteps) : wideLimits;
 }
 
-function stoppedError(limits: ScriptLimits): string {
-  const isFixed = limits === tightLimits || limits === wideLimits;
-  return isFixed
-    ? errorFor.scriptStopped(limits)
-    : scriptErrorFor.stopped(limits.stepsMax, limits.idleStepsMax);
-}
-
-function refusalFor(
-  { caller }: DataContext,
-  flags: ReadonlySet<ScriptFlag>,
-  isReadOnly: boolean,
-): string | null {
-  if (flags.has("no-writes")) return null;
-  if (isReadOnly) return errors.scriptMayWrite;
-  return caller.noMemory && !flags.has("allow-oom") ? shortageError(caller) : null;
+function stoppedError({ keyspace }: DataContext, limits: ScriptLimits): string {
+  if (limits === tightLimits || limits === wideLimits) return errorFor.scriptStopped(limits);
+  const textOf = keyspace.rules.undoesOperations ? scriptErrorFor.stopped : scriptErrorFor.stoppedHalfWay;
+  return textOf(limits.stepsMax, limits.idleStepsMax);
 }

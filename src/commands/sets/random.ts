@@ -1,5 +1,7 @@
 // Members of a set drawn at random: SPOP takes them out, SRANDMEMBER leaves them in.
 
+import { removedMemberBytes } from "../costs/elements.ts";
+import { chargeElements, mustChargeRemoved } from "../../engine/limits/reply-charge.ts";
 import { lacksFirstKey } from "../../engine/slots/pops.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SetValue } from "../../values/set/set-value.ts";
@@ -38,6 +40,9 @@ const spop = dataCommand({
     if (entry === undefined) return reply.nil();
     const { value } = entry;
     const position = value.positionAt(random.below(value.size));
+    db.willChange(entry, removedMemberBytes);
+    if (mustChargeRemoved(context, value))
+      chargeElements(context, (output) => value.writeMember(position, output));
     value.writeMember(position, reply);
     if (context.effects.isOn) context.effects.add(db.index, ["SREM", entry.key, value.memberAt(position)]);
     value.deleteAt(position);
@@ -79,7 +84,12 @@ function popSeveral(context: DataContext, args: readonly string[]): void {
   if (count < entry.value.size) return popSome(context, entry, Number(count));
   // Redis looks the key up once more to answer all of it, which counts as a hit.
   db.read(entry.key);
-  answerMembers(reply, entry.value);
+  const { value } = entry;
+  if (mustChargeRemoved(context, value))
+    chargeElements(context, (output) => {
+      for (let at = value.first(); at >= 0; at = value.next(at)) value.writeMember(at, output);
+    });
+  answerMembers(reply, value);
   db.notice(entry.key, "spop");
   db.remove(entry.key);
   context.effects.addResults();
@@ -90,6 +100,9 @@ function popSome(context: DataContext, entry: TypedEntry<SetValue>, count: numbe
   const { reply, db, random } = context;
   const { value } = entry;
   const positions = distinctPicks(value, count, random);
+  db.willChange(entry, count * removedMemberBytes);
+  if (mustChargeRemoved(context, value))
+    chargeElements(context, (output) => positions.forEach((at) => value.writeMember(at, output)));
   reply.set(count);
   positions.forEach((at) => value.writeMember(at, reply));
   if (context.effects.isOn) {

@@ -25,6 +25,7 @@ const stepsPerAllocation = 800;
 const work: Work = plainWith({
   perCall: 200,
   perArgument: 20,
+  copiedPages: 32,
   perArgumentByte: 2 * scannedByte,
   // BF.INFO has more values in RESP3, and the charge in a transaction must be the same.
   perReplyValue: 0,
@@ -35,6 +36,9 @@ const work: Work = plainWith({
   },
   after: (call) => call.context.budget.spentSteps + Math.max(0, call.db.dataBytes - call.saved) * copiedByte,
 });
+
+/** For a command that may change all of a sketch. */
+export const rewritesSketch: Work = { ...work, copiedPages: Infinity };
 
 /**
  * Returns the function that declares the commands of one type. Writes are replicated as called unless they say otherwise: one that exceeds

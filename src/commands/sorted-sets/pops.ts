@@ -1,5 +1,7 @@
 // Members taken from either end of a sorted set: ZPOPMIN, ZPOPMAX, ZMPOP.
 
+import { removedMemberBytes } from "../costs/elements.ts";
+import { chargeElements, mustChargeRemoved } from "../../engine/limits/reply-charge.ts";
 import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
@@ -79,6 +81,7 @@ function popFromOne(context: DataContext, args: Arguments, end: ScoreEnd): void 
   const entry = findCollection(context, args[1] ?? "", SortedSetValue);
   if (entry === null) return;
   if (entry === undefined) return reply.array(0);
+  announcePop(context, entry, end, Number(count));
   // A single member comes without an array of its own.
   pop(context, entry, { end, count: Number(count), form: isCounted ? formOf(reply, true) : "flat" });
 }
@@ -87,6 +90,7 @@ function popFromOne(context: DataContext, args: Arguments, end: ScoreEnd): void 
 export function popFromFirst(context: DataContext, { keys, end, count }: PopArguments<ScoreEnd>): boolean {
   const entry = findFirstCollection(context, keys, SortedSetValue);
   if (entry === null || entry === undefined) return entry === null;
+  announcePop(context, entry, end, count);
   context.reply.array(2);
   context.reply.bulk(entry.key);
   if (context.effects.isOn)
@@ -97,6 +101,23 @@ export function popFromFirst(context: DataContext, { keys, end, count }: PopArgu
     ]);
   pop(context, entry, { end, count, form: "pairs" });
   return true;
+}
+
+/** To be called before up to `count` members are popped. Throws BudgetError. */
+export function announcePop(
+  context: DataContext,
+  entry: TypedEntry<SortedSetValue>,
+  end: ScoreEnd,
+  count: number,
+): void {
+  const set = entry.value;
+  const taken = Math.min(count, set.size);
+  context.db.willChange(entry, taken * removedMemberBytes);
+  if (taken === 0 || !mustChargeRemoved(context, set)) return;
+  chargeElements(context, (output) => {
+    const place = set.placeAt(end === "min" ? 0 : set.size - taken);
+    for (let left = taken; left > 0; left--, place.forward()) place.writeMember(output);
+  });
 }
 
 /** Answers up to `count` members from one end and removes them. */

@@ -9,7 +9,7 @@ import { readPopArguments } from "../../engine/pop-arguments.ts";
 import { findFirstCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { blocksForSeconds, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsMembers } from "../costs/elements.ts";
-import { parseScoreEnd, popFromFirst, type ScoreEnd } from "./pops.ts";
+import { announcePop, parseScoreEnd, popFromFirst, type ScoreEnd } from "./pops.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import { commandFamily } from "../family.ts";
 
@@ -80,6 +80,7 @@ function popOne(context: DataContext, args: readonly string[], end: ScoreEnd): v
   const entry = findFirstCollection(context, keys, SortedSetValue);
   if (entry === null) return;
   if (entry === undefined) return waitOrAnswerNull(context, { type: "zset", keys, deadlineMs, args });
+  announcePop(context, entry, end, 1);
   const set = entry.value;
   const rank = end === "min" ? 0 : set.size - 1;
   const { member, score } = set.placeAt(rank);

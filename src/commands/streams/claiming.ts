@@ -1,19 +1,26 @@
 // Pending entries that change hands, since their consumer does not seem to get on with them: XCLAIM and XAUTOCLAIM. Entries
 // that were deleted from the stream are taken out of the pending ones on the way.
 
+import { changedPendingBytes } from "../costs/streams.ts";
+import { checkReply, noteReply } from "../../engine/limits/reply-charge.ts";
 import type { PendingEntry, StreamConsumer, StreamGroup } from "../../values/stream/stream-group.ts";
 import { compareIds, idAfter, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import { pendingEntryBytes } from "../../values/collections/data-size.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Reply } from "../../resp/reply.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { holds, readCollection } from "../typed-entry.ts";
 import { claimsEntries, walksStream } from "../costs/streams.ts";
-import { type ClaimOptions, isTooMany, readAutoClaimOptions, readClaimOptions } from "./claim-arguments.ts";
+import {
+  type ClaimOptions,
+  type IdClaimOptions,
+  isTooMany,
+  readAutoClaimOptions,
+  readClaimOptions,
+} from "./claim-arguments.ts";
 import { chargeConsumer, consumerOf, nextDeliveryCount } from "./consumers.ts";
-import { answerEntry, answerId } from "./entry-reply.ts";
+import { answerEntry, answerId, meanEntryBytes, replyBytesOf } from "./entry-reply.ts";
 import { addAcks, addClaims, addGroupPosition } from "./stream-effects.ts";
 
 const xclaim = dataCommand({
@@ -65,6 +72,8 @@ function claimByIds(context: DataContext, args: readonly string[]): void {
   if (typeof options === "string") return reply.error(options);
   chargeConsumer(context, found, consumerName);
   if (options.isForced) context.budget.grow(options.ids.length * pendingEntryBytes);
+  if (!options.isJustId)
+    checkClaimed(context, entry.value, options.ids.length, () => named(found, options, nowMs));
   if (compareIds(options.lastId, found.lastId) > 0) {
     found.lastId = options.lastId;
     if (context.effects.isOn) addGroupPosition(context, keyName, found);
@@ -93,7 +102,7 @@ function claimByIds(context: DataContext, args: readonly string[]): void {
     addAcks(context, keyName, found, deleted);
     addClaims(context, keyName, found, claimed);
   }
-  answerClaimed(reply, entry.value, claimed, options);
+  answerClaimed(context, entry.value, claimed, options);
 }
 
 function claimFrom(context: DataContext, args: readonly string[]): void {
@@ -110,6 +119,15 @@ function claimFrom(context: DataContext, args: readonly string[]): void {
   if (isTooMany(options.count)) return reply.error(errors.claimCountTooHigh);
   chargeConsumer(context, found, consumerName);
   context.budget.require(Math.min(options.count, found.pending.size) * claimBytes);
+  const countMax = Math.min(options.count, found.pending.size);
+  context.db.willChange(entry, countMax * changedPendingBytes);
+  if (!options.isJustId)
+    checkClaimed(context, entry.value, countMax, () =>
+      Iterator.from(found.pending.from(options.from))
+        .take(countMax * lookedAtPerClaim)
+        .filter((pending) => isIdle(pending, options, nowMs))
+        .take(countMax),
+    );
   const claimant = { group: found, consumer: consumerOf(context, keyName, found, consumerName), context };
   const claimed: StreamId[] = [];
   const deleted: StreamId[] = [];
@@ -134,7 +152,7 @@ function claimFrom(context: DataContext, args: readonly string[]): void {
   }
   reply.array(3);
   answerId(reply, next ?? minStreamId);
-  answerClaimed(reply, entry.value, claimed, options);
+  answerClaimed(context, entry.value, claimed, options);
   reply.array(deleted.length);
   for (const id of deleted) answerId(reply, id);
 }
@@ -143,6 +161,29 @@ function claimFrom(context: DataContext, args: readonly string[]): void {
 const lookedAtPerClaim = 10;
 /** The temporary memory for an entry that it claims. */
 const claimBytes = 32;
+
+/** For the reply with up to `count` entries, whose IDs are asked for only if they may not fit. Throws BudgetError. */
+function checkClaimed(
+  context: DataContext,
+  stream: StreamValue,
+  count: number,
+  ids: () => Iterable<StreamId>,
+): void {
+  if (!context.attempts.needsLimits || context.room.hasPlentyFor(count * stream.entryBytes)) return;
+  let bytes = 0;
+  for (const id of ids()) {
+    const found = stream.find(id);
+    if (found != null) checkReply(context, (bytes += replyBytesOf(found)));
+  }
+}
+
+/** The IDs that XCLAIM may claim. */
+function named(group: StreamGroup, options: IdClaimOptions, nowMs: number): StreamId[] {
+  return options.ids.filter((id) => {
+    const pending = group.pending.find(id);
+    return pending === undefined ? options.isForced : isIdle(pending, options, nowMs);
+  });
+}
 
 interface Claimant {
   readonly group: StreamGroup;
@@ -169,11 +210,13 @@ function claim(pending: PendingEntry, claimant: Claimant, options: ClaimOptions)
 }
 
 function answerClaimed(
-  reply: Reply,
+  context: DataContext,
   stream: StreamValue,
   claimed: readonly StreamId[],
   { isJustId }: ClaimOptions,
 ): void {
+  const { reply } = context;
+  if (!isJustId) noteReply(context, claimed.length * meanEntryBytes(stream));
   reply.array(claimed.length);
   for (const id of claimed) {
     if (isJustId) answerId(reply, id);

@@ -1,5 +1,6 @@
 // Charges XREADGROUP for its memory before it changes anything: the entries that it decodes, and those that become pending.
 
+import { checkReply } from "../../engine/limits/reply-charge.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { pendingEntryBytes } from "../../values/collections/data-size.ts";
@@ -8,7 +9,7 @@ import { compareIds, idAfter, maxStreamId, type StreamId } from "../../values/st
 import type { StreamEntry, StreamValue } from "../../values/stream/stream-value.ts";
 import { chargeConsumer } from "./consumers.ts";
 import { claimable } from "./delivery.ts";
-import { decodedBytesOf } from "./entry-reply.ts";
+import { decodedBytesOf, replyBytesOf } from "./entry-reply.ts";
 import type { ReadOptions } from "./read-arguments.ts";
 
 /** One stream of a call. */
@@ -34,12 +35,14 @@ export function chargeDelivery(context: DataContext, reader: GroupReader, option
   chargeConsumer(context, group, options.group?.consumer ?? "");
   const isFew = count > 0 && count <= fewEntriesMax;
   const bytesMax = stream.entryBytes * (isFew ? decodedFactors.usual : decodedFactors.most);
-  if (bytesMax < budget.leftBytes && !allowance.isNearlyUsedUp) return;
+  const isPlenty = bytesMax < budget.leftBytes && !allowance.isNearlyUsedUp;
+  if (isPlenty && (!context.attempts.needsLimits || context.room.hasPlentyFor(stream.entryBytes))) return;
   const addsPending = !isNoAck && compareIds(lastId, maxStreamId) === 0;
-  let seenCount = 0;
+  let [seenCount, replyBytes] = [0, 0];
   for (const entry of deliverable(context, reader, options)) {
     const decodedBytes = decodedBytesOf(entry);
     budget.require(decodedBytes);
+    checkReply(context, (replyBytes += replyBytesOf(entry)));
     recordGarbage(decodedBytes);
     if (addsPending && compareIds(entry, group.lastId) > 0) budget.grow(pendingEntryBytes);
     if (++seenCount === count) return;

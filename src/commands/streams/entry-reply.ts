@@ -1,8 +1,9 @@
 // Entries of streams in replies: an ID and an array of fields, each followed by its value.
 
+import { bytesOfArguments } from "../../engine/limits/work.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
 import type { StreamId } from "../../values/stream/stream-id.ts";
-import type { StreamEntry } from "../../values/stream/stream-value.ts";
+import type { StreamEntry, StreamValue } from "../../values/stream/stream-value.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { type Uint64, uint64Max } from "../../base/numbers/uint64.ts";
@@ -43,6 +44,16 @@ export function decodedBytesOf({ fields }: StreamEntry): number {
   // The allocator rounds up.
   for (const { length } of fields) bytes += length + (length >> 2);
   return bytes;
+}
+
+/** About the length of an entry in a reply. */
+export function replyBytesOf({ fields }: StreamEntry): number {
+  return 48 + 8 * fields.length + bytesOfArguments(fields, 0);
+}
+
+/** The same for an average entry of the stream. */
+export function meanEntryBytes({ entryBytes, size }: StreamValue): number {
+  return 48 + entryBytes / Math.max(1, size);
 }
 
 /** The text of the last ID that was written. Consecutive IDs mostly share their time, which is then not formatted again. */

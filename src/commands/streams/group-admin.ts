@@ -1,5 +1,6 @@
 // XGROUP: groups and their consumers, made and removed by hand.
 
+import { changedPendingBytes } from "../costs/streams.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { StreamGroup } from "../../values/stream/stream-group.ts";
@@ -126,6 +127,7 @@ const delconsumer = dataCommand({
     if (found === null) return;
     const doomed = found.group.consumers.find({ name: args[4]! });
     if (doomed !== undefined) {
+      context.db.willChange(found.entry, doomed.pending.size * changedPendingBytes);
       found.group.deleteConsumer(doomed);
       context.db.changed(found.entry);
     }

@@ -1,5 +1,7 @@
 // Entries of several streams behind the last that a client has seen: XREAD, and XREADGROUP for one of a group.
 
+import { changedPendingBytes } from "../costs/streams.ts";
+import { noteReply } from "../../engine/limits/reply-charge.ts";
 import type { Arguments } from "../../base/argument-views.ts";
 import { asString } from "../../base/byte-range.ts";
 import { orCorrupt } from "../../base/corrupt-value.ts";
@@ -40,7 +42,7 @@ import {
   type DeliveredEntry,
   earliestDeliveryMs,
 } from "./delivery.ts";
-import { answerId, take, takeEntries } from "./entry-reply.ts";
+import { answerId, take, takeEntries, meanEntryBytes } from "./entry-reply.ts";
 import { parseId } from "./ids.ts";
 import {
   hasBlock,
@@ -171,11 +173,17 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
     // As in Redis, CLAIM no longer counts from the first stream on whose history is read.
     if (isHistory) claimIdleMs = null;
     const positionBefore = group.lastId;
+    if (isHistory || claimIdleMs !== null)
+      context.db.willChange(
+        entry,
+        Math.min(Number(options.count) || Infinity, group.pending.size) * changedPendingBytes,
+      );
     let entries: readonly DeliveredEntry[];
     if (isHistory) entries = deliverAgain(context, to, lastId, options.count);
     else if (claimIdleMs === null) entries = deliver(context, to, limited);
     else entries = claimAndDeliver(context, to, limited, claimIdleMs);
     if (isHistory || entries.length > 0 || context.retriedId === 0) context.db.changed(entry);
+    noteReply(context, entries.length * meanEntryBytes(entry.value));
     if (isHistory || entries.length > 0) found.push({ key, entries });
     if (!context.effects.isOn) continue;
     // XCLAIM would drop a pending entry whose message was deleted.

@@ -1,5 +1,6 @@
 // Reading one string: GET, STRLEN, and the reads that also change the key's existence or expiry.
 
+import { chargeReply } from "../../engine/limits/reply-charge.ts";
 import { errors } from "../../resp/errors.ts";
 import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -56,6 +57,7 @@ const getdel = dataCommand({
     const entry = readString(context, args[1] ?? "");
     if (entry === undefined) return context.reply.nil();
     if (entry === null) return;
+    chargeReply(context, entry.stringLength);
     answerString(context.reply, entry);
     context.db.remove(entry.key);
   },
@@ -90,6 +92,7 @@ function getAndExpire(context: DataContext, args: readonly string[]): void {
   if (entry === undefined) return reply.nil();
   if (entry === null) return;
   const { expiry } = options;
+  chargeReply(context, entry.stringLength);
   if (expiry === "none" || expiry === "persist") {
     answerString(reply, entry);
     if (expiry === "persist") db.clearExpiry(entry);

@@ -1,5 +1,6 @@
 // SET and the older commands that it replaces.
 
+import { chargeReply } from "../../engine/limits/reply-charge.ts";
 import type { Arguments } from "../../base/argument-views.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import { errors } from "../../resp/errors.ts";
@@ -130,6 +131,7 @@ function setWithOptions(context: DataContext, args: Arguments): void {
   const keyName = args[1] ?? "";
   const old = options.get ? readString(context, keyName) : undefined;
   if (old === null) return;
+  if (old !== undefined) chargeReply(context, old.stringLength);
   const found = db.find(keyName);
   let isAllowed = condition === "none" || (condition === "nx") === (found === undefined);
   if (isAllowed && comparison !== null) {
@@ -167,6 +169,7 @@ function setUntil(context: DataContext, args: Arguments, unit: DeadlineUnit, com
 function answerOldValue(context: DataContext, keyName: string): boolean {
   const entry = readString(context, keyName);
   if (entry === null) return false;
+  chargeReply(context, entry?.stringLength ?? 0);
   if (entry === undefined) context.reply.nil();
   else answerString(context.reply, entry);
   return true;

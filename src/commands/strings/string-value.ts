@@ -50,7 +50,7 @@ export function answerPart(reply: Reply, value: StringValue, from: number, to: n
  * copies a string into pages. Throws BudgetError.
  */
 export function announceEdit(
-  { budget }: DataContext,
+  { budget, db }: DataContext,
   entry: StringEntry | undefined,
   length: number,
   offsets: readonly number[],
@@ -58,7 +58,11 @@ export function announceEdit(
   const oldLength = entry?.stringLength ?? 0;
   if (Math.max(length, oldLength) < pagedBytesMin) return;
   const value = entry?.value ?? "";
-  if (entry?.rawEncoded === false) requireUnlessSmall(budget, oldLength);
+  if (entry?.rawEncoded === false) {
+    requireUnlessSmall(budget, oldLength);
+    // A savepoint goes on holding the string.
+    db.willChange(entry, oldLength);
+  }
   const row = { zeroBytesAt: (offset: number): number => zeroBytesAt(value, offset) };
   const fresh = new FreshPages(budget);
   for (const offset of offsets) fresh.announce(row, offset);

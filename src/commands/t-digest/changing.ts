@@ -8,7 +8,7 @@ import { checkMemoryFor } from "../../engine/limits/memory-guard.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { compressionMax, Header } from "../../values/t-digest/header.ts";
 import { dataBytesFor, TDigest } from "../../values/t-digest/t-digest.ts";
-import { existing, integerOf, positionOfKeyword } from "../sketches/definition.ts";
+import { existing, integerOf, positionOfKeyword, rewritesSketch } from "../sketches/definition.ts";
 import { findCollection } from "../typed-entry.ts";
 import { existingDigest, tDigestCommand, tDigestErrors } from "./definition.ts";
 
@@ -46,6 +46,7 @@ const create = tDigestCommand({
 
 const add = tDigestCommand({
   name: "tdigest.add",
+  work: rewritesSketch,
   summary: "Records observations in a t-digest.",
   complexity: "O(log(C)) per value on average, with a compression of C",
   flags,
@@ -86,6 +87,7 @@ const reset = tDigestCommand({
 
 const merge = tDigestCommand({
   name: "tdigest.merge",
+  work: rewritesSketch,
   summary: "Adds the observations of t-digests to another, or replaces its own; creates the key if need be.",
   complexity: "O(N*log(N)) with N nodes in all digests",
   flags,

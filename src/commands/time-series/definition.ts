@@ -26,6 +26,7 @@ type SeriesCommand = Pick<Declaration<DataCommand>, "name" | "run" | "summary"> 
 const work: Work = plainWith({
   perCall: 150,
   perArgument: 50,
+  copiedPages: 1 / 2,
   perReplyValue: 0,
   perReplyByte: 0,
   after: (call) => call.context.budget.spentSteps,

@@ -1,13 +1,13 @@
 // Error replies of the time series commands. Those in `seriesErrors` have RedisTimeSeries' texts, some of which have no code.
 
-import { BudgetError } from "../../base/budget.ts";
+import { CommandError } from "../../base/budget.ts";
 import { errors } from "../../resp/errors.ts";
 import { rulesMax } from "../../values/time-series/rule.ts";
 import { timeMax } from "../../values/time-series/samples.ts";
 
 /** Ends the command with an error reply. It must not have changed anything or begun its reply. */
 export function refuse(text: string): never {
-  throw new BudgetError(text);
+  throw new CommandError(text);
 }
 
 export const seriesErrors = {

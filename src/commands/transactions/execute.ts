@@ -20,8 +20,6 @@ import { keysTouched } from "../../engine/slots/ownership.ts";
 import { hasChanged, isPinGuard } from "../../engine/transactions/watch-tokens.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { ReplyBuffer } from "../../resp/reply-buffer.ts";
-import type { Reply } from "../../resp/reply.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import { restrictedCaller } from "../../engine/permissions/users.ts";
 import {
@@ -75,18 +73,13 @@ function execute(context: DataContext, args: Arguments): void {
   if (changed !== undefined)
     return isPinGuard(changed) ? reply.error(crossShardErrors.pinsChanged) : reply.nilArray();
   const from = firstCallAt(watched.length);
-  if (!needsAttempt(context) || !someCallMayReachOtherKeys(context, args, from))
-    return runCalls(context, args, { from, count }, reply);
-  const obstacle = context.attempts.run(() => {
-    if (!(reply instanceof ReplyBuffer)) return runCalls(context, args, { from, count }, reply);
-    // The reply is written only when the changes stay.
-    const draft = ReplyBuffer.draftOf(reply);
-    runCalls(context, args, { from, count }, draft);
-    keyspace.savepoint!.defer(() => reply.appendDraft(draft));
-  });
+  const { attempts } = context;
+  const isForKeys = needsAttempt(context) && someCallMayReachOtherKeys(context, args, from);
+  if (!isForKeys && !attempts.needsLimits) return runCalls(context, args, from, count);
+  const obstacle = attempts.runCommand(() => runCalls(context, args, from, count), isForKeys);
   if (obstacle === null) return;
   const declared = keysTouched(context.commands, executeCommand, Array.from(args, asString));
-  refuseForObstacle(context, obstacle, declared);
+  refuseForObstacle(context, attempts.ofTransaction(obstacle), declared);
 }
 
 function someCallMayReachOtherKeys({ commands }: DataContext, args: Arguments, from: number): boolean {
@@ -100,15 +93,16 @@ function someCallMayReachOtherKeys({ commands }: DataContext, args: Arguments, f
 }
 
 /** The `count` calls begin at `from`. */
-function runCalls(
-  context: DataContext,
-  args: Arguments,
-  { from, count }: { readonly from: number; readonly count: number },
-  reply: Reply,
-): void {
+function runCalls(context: DataContext, args: Arguments, from: number, count: number): void {
+  const { attempts, caller, reply } = context;
   reply.array(count);
   const mayWrite = equalsString(args[0]!, executeName);
-  const budget = new TransactionBudget(context);
+  // Within a part of a cross-shard transaction, every replica has the client's protocol in its reply.
+  const isProtocolLogged = attempts.isLimited && context.room.part === "none";
+  const budget = new TransactionBudget(
+    context,
+    !isProtocolLogged ? null : caller.speaksResp3 === true ? 3 : 2,
+  );
   for (const calls = new CallCursor(args, from); calls.next();) {
     const inner = innerViews.partOf(args, calls.from, calls.to - calls.from);
     const command = permittedCommand(context, inner, calls.dbIndex, mayWrite);
@@ -119,6 +113,7 @@ function runCalls(
       reply.guard?.endElement(goesThroughLog(command));
     }
   }
+  budget.end();
   innerViews.clear();
 }
 

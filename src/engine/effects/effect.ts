@@ -11,6 +11,8 @@ export interface Effect {
 export interface EffectConsumer {
   /** Asked before each step. While no consumer wants effects, none are derived. */
   readonly wantsEffects: boolean;
+  /** False for a key whose value it need not be sent. Left out if it wants all. */
+  wantsKey?(key: string): boolean;
   /** Its `stepEnded` needs no effects, so none are kept for it. */
   readonly ignoresSteps?: true;
   /** The effects of one innermost command, or of one expiry or eviction, right after its changes. A key may expire within a command. */

@@ -69,6 +69,16 @@ export class EffectRecorder implements ChangeSubscriber {
     if (this.isOn) this.#append({ dbIndex, args });
   }
 
+  /** Whether some consumer needs the effects on a key of this name. */
+  wantsKey(key: string): boolean {
+    return this.#active.some((consumer) => consumer.wantsKey?.(key) ?? true);
+  }
+
+  /** The size of the step's effects so far, as far as they are kept. */
+  get keptBytes(): number {
+    return this.#keepsStep && this.#stepBytes <= stepBytesMax ? this.#stepBytes : 0;
+  }
+
   /** Adds the running call as it is. */
   addAsCalled({ dbIndex }: DataContext, args: readonly string[]): void {
     this.add(dbIndex, args);
@@ -79,7 +89,7 @@ export class EffectRecorder implements ChangeSubscriber {
     if (!this.isOn) return;
     const done = new Set<string>();
     for (const named of this.#changedKeys) {
-      if (done.has(idOfKey(named)) || this.isForeign?.(named) === true) continue;
+      if (done.has(idOfKey(named)) || this.isForeign?.(named) === true || !this.wantsKey(named.key)) continue;
       done.add(idOfKey(named));
       const { dbIndex, key } = named;
       const entry = this.#keyspace.db(dbIndex).peek(key, true);
@@ -117,6 +127,9 @@ export class EffectRecorder implements ChangeSubscriber {
 
   /** All changes of the step so far have been rolled back. May be called unless `isOn`. */
   dropStep(): void {
+    this.#own = [];
+    this.#changedKeys = [];
+    this.#hasChanged = false;
     this.#step = [];
     this.#stepBytes = 0;
   }

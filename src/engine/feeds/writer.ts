@@ -60,6 +60,10 @@ export class FeedWriter implements EffectConsumer {
     return this.isOn && this.#feeds.all.some(({ hasValues }) => hasValues);
   }
 
+  wantsKey(key: string): boolean {
+    return this.#feeds.all.some((feed) => feed.hasValues && matchesKey(feed, key));
+  }
+
   changed(effects: readonly Effect[]): void {
     if (!this.#isAppending && this.isOn) for (const effect of effects) this.#effects.push(effect);
   }
@@ -70,6 +74,13 @@ export class FeedWriter implements EffectConsumer {
 
   stepDropped(): void {
     this.#results.endStep();
+  }
+
+  /** Forgets the changes of a command that was stopped half-way, and is rolled back. */
+  dropCommand(): void {
+    this.#feeds.recorded = [];
+    this.#feeds.emptied = [];
+    this.#effects = [];
   }
 
   /** To be called after each command, within others too, and with null after changes that no command has made. */

@@ -51,15 +51,16 @@ export function refusalFor(error: unknown): string {
 export class CommandBudgets {
   readonly #keyspace: Keyspace;
   readonly #readMemory: ReadMemory;
-  readonly #allowance: CommandMemory;
+  readonly #room: () => CommandMemory;
   readonly #budget = new Budget();
   #isFilled = false;
   #known: KnownLimits | null = null;
 
-  constructor(keyspace: Keyspace, memory: MemoryBudget, allowance: CommandMemory) {
+  /** `room` gives that of the keyspace's feature level. */
+  constructor(keyspace: Keyspace, memory: MemoryBudget, room: () => CommandMemory) {
     this.#keyspace = keyspace;
     this.#readMemory = new ReadMemory(memory);
-    this.#allowance = allowance;
+    this.#room = room;
   }
 
   /** To be called before each command, also before one that a script or a transaction runs. */
@@ -82,7 +83,7 @@ export class CommandBudgets {
   get #limits(): KnownLimits {
     const { limits, rules } = this.#keyspace;
     if (this.#known?.limits === limits && this.#known.rules === rules) return this.#known;
-    const logged = { ...budgetLimitsOf(limits, rules.doublesJsonMemory), memory: this.#allowance };
+    const logged = { ...budgetLimitsOf(limits, rules.doublesJsonMemory), memory: this.#room() };
     const read = { ...budgetLimitsOf(limits), memory: this.#readMemory };
     return (this.#known = { limits, rules, logged: rules.budgetsWrites ? logged : noLimits, read });
   }

@@ -43,14 +43,18 @@ function refusalOfWork(context: DataContext, call: Invocation): string | null {
   return steps > budget.stepsLeft ? workErrors.tooMuchWork : null;
 }
 
-/** Runs the commands of one transaction within one limit. */
+/** Runs the commands of one transaction within one limit on work, and charges their replies to its room. `end` has to follow. */
 export class TransactionBudget implements Budget {
   stepsLeft: number;
   readonly #context: DataContext;
-  readonly #counting = new CountingReply();
+  readonly #protocol: 2 | 3 | null;
+  readonly #counting: CountingReply;
 
-  constructor(context: DataContext) {
+  /** `protocol` is that of the client, if all replicas know it. */
+  constructor(context: DataContext, protocol: 2 | 3 | null = null) {
     this.#context = context;
+    this.#protocol = protocol;
+    this.#counting = new CountingReply(context.attempts.isLimited ? context.attempts.admitsReply : null);
     this.stepsLeft = stepsMaxOf(context);
   }
 
@@ -62,22 +66,27 @@ export class TransactionBudget implements Budget {
   ): void {
     const context = this.#context;
     const { work } = command;
+    const counting = this.#counting;
     const refusal = context.lostKeys.isOn
       ? innerRefusalForLostKey(context, { command, args, dbIndex }, false)
       : null;
     if (refusal !== null) return reply.error(refusal);
-    if (work === undefined || !isLimited(context)) return void context.execute(command, args, dbIndex, reply);
+    counting.begin(reply, this.#protocol ?? reply.protocol);
+    if (work === undefined || !isLimited(context))
+      return void context.execute(command, args, dbIndex, context.attempts.isLimited ? counting : reply);
     meter.begin(context, dbIndex, args, this);
     const known = argumentSteps(work, meter.views) + (work.before?.(meter) ?? 0);
-    if (known > this.stepsLeft) reply.error(workErrors.tooMuchWork);
+    if (known > this.stepsLeft) context.attempts.refuseCall(workErrors.tooMuchWork, reply);
     else {
-      const counting = this.#counting;
-      counting.begin(reply);
       context.execute(command, args, dbIndex, counting);
       const after = meter.visitSteps() + (work.after?.(meter, counting) ?? 0);
       this.stepsLeft -= known + replySteps(work, counting) + after;
     }
     meter.end();
+  }
+
+  end(): void {
+    this.#counting.end();
   }
 }
 

@@ -2,7 +2,7 @@
 //
 //   before a command   over the limit with nothing to evict: a command that needs memory is refused, as in Redis
 //   within a command   whose arguments state a size, such as BF.RESERVE: that size must fit before it is allocated
-//   within a script    or a transaction: it may pass the limit, as in Redis, until it has added its allowance
+//   within a script    or a transaction: it may pass the limit, as in Redis, until it has added its allowance. Then it is rolled back
 //   after a command    far over the limit with keys to evict: as much is evicted at once as the command has added
 //
 // The constants decide the results of log entries: changing one needs a new feature level.
@@ -93,6 +93,12 @@ export function needsMemory({ command }: Pick<Invocation, "command">): boolean {
 /** The error reply to a command that needs memory, for a caller with `noMemory`. */
 export function shortageError({ noDiskSpace }: Caller): string {
   return noDiskSpace === true ? errors.diskNearlyFull : errors.outOfMemory;
+}
+
+/** The same for a script or one of its calls. Unless Redis would give that error too, it stops the operation. */
+export function shortageOf({ attempts, caller, isAboveMaxmemory }: DataContext): string {
+  if (!isAboveMaxmemory) attempts.stopAtLimit(shortageError(caller));
+  return shortageError(caller);
 }
 
 /**

@@ -35,6 +35,11 @@ export interface Work {
   readonly before: ((call: WorkMeter) => number) | null;
   /** The work that is known only from the reply or the changed data. */
   readonly after: ((call: WorkMeter, reply: ReplySize) => number) | null;
+  /**
+   * How many pages of a large value each argument may change, which a savepoint then copies. The pages at the ends of a list, stream or series
+   * do not count. A command that changes a range calls `Database.willChange`. Part of feature level 20.
+   */
+  readonly copiedPages: number;
   /** The work is a product of sizes, so that a short request can take hours: see limit.ts. It may depend on the options. */
   readonly multiplies: boolean | ((args: readonly string[]) => boolean);
 }
@@ -49,6 +54,7 @@ export const plain: Work = {
   perCounted: 0,
   before: null,
   after: null,
+  copiedPages: 1,
   multiplies: false,
 };
 

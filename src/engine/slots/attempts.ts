@@ -81,6 +81,8 @@ export interface PartScope {
    * denied, because ACL LOG needs its client, and when a read asks the node, whose time is not that of the other shards.
    */
   readonly trial?: { stepsLeft: number };
+  /** The transaction is committed, so no limit on memory stops this part. It was tried within its limits before. */
+  readonly isDecided?: boolean;
   /** A slot migration repeats a call on its copy of one key, so the call must leave the keys that are linked to it alone. */
   readonly isReplay?: true;
   /** The part is the whole transaction, and has one command. */

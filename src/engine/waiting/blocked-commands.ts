@@ -133,8 +133,8 @@ export class BlockedCommands {
     const reply = this.#events.replyTo(waiter.id);
     this.retried = waiter;
     const { sizeBytes } = reply;
-    if (waiter.isShared) guardLoggedReply(reply, call, this.#memory);
-    else reply.guard?.begin(this.#memory, false);
+    if (waiter.isShared) guardLoggedReply(reply, call, this.keyspace, this.#memory);
+    else reply.guard?.begin(this.#memory, "read");
     const isWaiting = orCorrupt(() => this.#rerun(call, reply, waiter.isShared));
     reply.guard?.end();
     if (takeBackReply(isWaiting, this.keyspace, call, { reply, sizeBytes }) !== null) throw isWaiting;

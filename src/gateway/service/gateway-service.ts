@@ -220,6 +220,11 @@ export class GatewayService {
     else this.poll();
   }
 
+  /** As `AppliedChangesOptions.eventsMissed`. */
+  eventsMissed(): void {
+    this.#backlog.miss(this.#currentMember()?.replica.stateMachine.appliedIndex ?? 0, "event");
+  }
+
   /** As `AppliedChangesOptions.published`. */
   published(channel: string, text: string, kind: MessageKind): void {
     const member = this.#currentMember();

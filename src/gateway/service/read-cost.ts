@@ -36,7 +36,7 @@ const trialCommand: DataCommand = dataCommand({
     let isTooLarge = false;
     // The guard stops a read once its reply is large and needs memory.
     const take = (): boolean => !(isTooLarge = true);
-    reply.guard!.begin({ spareBytes: 0, take, collectGarbage: () => undefined }, false);
+    reply.guard!.begin({ spareBytes: 0, take, collectGarbage: () => undefined }, "read");
     const budget = new TransactionBudget(context);
     budget.stepsLeft = stepsMax;
     budget.execute(trial.read!, context.dbIndex, reply);

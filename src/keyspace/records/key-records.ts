@@ -67,10 +67,12 @@ export type ObjectValue = Exclude<Value, string | number>;
 
 export class KeyRecords implements CollectionStore {
   readonly rows = new KeyRows();
-  readonly #blocks = new Blocks();
-  readonly cold = new ColdRecords(this.rows, this.#blocks, (row) => this.nameOf(row));
+  readonly blocks = new Blocks();
+  readonly cold = new ColdRecords(this.rows, this.blocks, (row) => this.nameOf(row));
   /** The row whose object was asked for last; 0 if it is gone. An error of one of its pages does not know the key. */
   lastUsedRow = 0;
+  /** The row that is deleted next, if a savepoint keeps its record and its long text, and frees them later; otherwise 0. */
+  keptRow = 0;
   readonly #values: ValueObjects;
   readonly #objects: Objects<Value>;
   readonly #packedTexts = new PackedTexts();
@@ -122,17 +124,17 @@ export class KeyRecords implements CollectionStore {
 
   /** What names and values take, but for objects. */
   get totalBytes(): number {
-    return this.#blocks.totalBytes + this.#packedTexts.totalBytes;
+    return this.blocks.totalBytes + this.#packedTexts.totalBytes;
   }
 
   /** See `Blocks.isScarce`; of names, values and rows. */
   get isScarce(): boolean {
-    return this.#blocks.isScarce || this.rows.isScarce;
+    return this.blocks.isScarce || this.rows.isScarce;
   }
 
   /** See `Blocks.isFull`. */
   get isFull(): boolean {
-    return this.#blocks.isFull || this.rows.isFull;
+    return this.blocks.isFull || this.rows.isFull;
   }
 
   /** Creates the record of a new row. `mayPack`: the caller does not use the value afterwards. */
@@ -149,22 +151,22 @@ export class KeyRecords implements CollectionStore {
     this.#recordBytes += keyBytes + name.length;
     this.#keyBytes += keyBytes + name.length;
     if (name.length > nameBytesMax) this.#longNames.set(row, asString(name));
-    else writeBytes(this.#blocks.bytes[record >>> placeBits]!, nameFrom(record, this.#headOf(record)), name);
+    else writeBytes(this.blocks.bytes[record >>> placeBits]!, nameFrom(record, this.#headOf(record)), name);
   }
 
   /** Gives the key another value, which is not raw. */
   replace(row: number, value: NewValue): void {
     const record = this.rows.recordOf(row);
-    const words = this.#blocks.words[record >>> placeBits]!;
+    const words = this.blocks.words[record >>> placeBits]!;
     const at = (record & placeMask) << 2;
     const head = words[at + 1]!;
     const kind = head & kindMask;
     if (typeof value === "number" && kind === integerKind) {
-      this.#blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
+      this.blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
       words[at + 1] = head & ~rawFlag;
     } else if (kind === textKind && isNewText(value) && staysInPlace(head, value.length)) {
       const from = (at << 2) + headBytes + nameLengthOf(head);
-      writeBytes(this.#blocks.bytes[record >>> placeBits]!, from, value);
+      writeBytes(this.blocks.bytes[record >>> placeBits]!, from, value);
       this.#recordBytes += value.length - (head >>> textShift);
       words[at + 1] = (head & 0xffff & ~rawFlag) | (value.length << textShift);
     } else this.#rewrite(row, value);
@@ -202,7 +204,8 @@ export class KeyRecords implements CollectionStore {
     this.#keyBytes -= bytes - valueBytesIn(head);
     this.#dropValue(row, record, head & kindMask);
     if (((head >>> nameShift) & nameMask) === isApart) this.#longNames.delete(row);
-    this.#blocks.free(record);
+    if (row !== this.keptRow) this.blocks.free(record);
+    this.keptRow = 0;
   }
 
   isNamed(row: number, name: ByteString): boolean {
@@ -211,7 +214,7 @@ export class KeyRecords implements CollectionStore {
     if (((this.#headOf(record) >>> nameShift) & nameMask) !== length || length === isApart)
       return length > nameBytesMax && this.#longNames.get(row) === asString(name);
     return (
-      commonBytes(this.#blocks.bytes[record >>> placeBits]!, nameFrom(record, this.#headOf(record)), name) ===
+      commonBytes(this.blocks.bytes[record >>> placeBits]!, nameFrom(record, this.#headOf(record)), name) ===
       length
     );
   }
@@ -221,7 +224,7 @@ export class KeyRecords implements CollectionStore {
     const length = (this.#headOf(record) >>> nameShift) & nameMask;
     if (length === isApart) return this.#longNames.get(row)!;
     const from = nameFrom(record, this.#headOf(record));
-    return this.#blocks.bytes[record >>> placeBits]!.latin1Slice(from, from + length);
+    return this.blocks.bytes[record >>> placeBits]!.latin1Slice(from, from + length);
   }
 
   /** The value. A string is created at each call; a collection is the same object until the command ends. */
@@ -229,9 +232,9 @@ export class KeyRecords implements CollectionStore {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
     if (kind === objectKind) return this.#objects.use(this.#objectPlaceOf(this.#used(row, record)));
-    if (kind === textKind) return textIn(this.#blocks, record);
+    if (kind === textKind) return textIn(this.blocks, record);
     if (kind === integerKind)
-      return this.#blocks.doubles[record >>> placeBits]![((record & placeMask) << 1) + 1]!;
+      return this.blocks.doubles[record >>> placeBits]![((record & placeMask) << 1) + 1]!;
     if (kind === longTextKind) return this.#unpackText(record);
     if (kind === coldKind) return this.valueOf(this.cold.loaded(row));
     // The key may be gone.
@@ -246,7 +249,7 @@ export class KeyRecords implements CollectionStore {
     if (kind === longTextKind) return this.#packedTexts.textOf(this.#objectPlaceOf(record));
     if (kind === coldKind) return this.cold.valuesFor(row).copyOf(row);
     if (!isPackedKind(kind)) return this.valueOf(row);
-    return this.#open.slotOfRow(this, row)?.value ?? copyOfPacked(this.#blocks, record, kind);
+    return this.#open.slotOfRow(this, row)?.value ?? copyOfPacked(this.blocks, record, kind);
   }
 
   /** The value if it is a packed long text, valid until the key changes; null for any other. */
@@ -304,19 +307,19 @@ export class KeyRecords implements CollectionStore {
     const length = (this.#headOf(record) >>> nameShift) & nameMask;
     if (length === isApart) return output.bulk(this.nameOf(row));
     const from = nameFrom(record, this.#headOf(record));
-    output.bulkSlice(this.#blocks.bytes[record >>> placeBits]!, from, from + length);
+    output.bulkSlice(this.blocks.bytes[record >>> placeBits]!, from, from + length);
   }
 
   /** Writes the bytes of a string, without making one of them where they are packed or in a block. `isSeenOnly`: a cold one stays cold. */
   writeString(row: number, output: TextOutput, isSeenOnly: boolean): void {
     const record = this.rows.recordOf(row);
     const at = (record & placeMask) << 2;
-    const head = this.#blocks.words[record >>> placeBits]![at + 1]!;
+    const head = this.blocks.words[record >>> placeBits]![at + 1]!;
     if ((head & kindMask) === longTextKind)
       return this.#packedTexts.write(this.#objectPlaceOf(record), output);
     if ((head & kindMask) !== textKind) return this.#writeUnpackedString(row, output, isSeenOnly);
     const from = (at << 2) + headBytes + nameLengthOf(head);
-    output.bulkSlice(this.#blocks.bytes[record >>> placeBits]!, from, from + (head >>> textShift));
+    output.bulkSlice(this.blocks.bytes[record >>> placeBits]!, from, from + (head >>> textShift));
   }
 
   /** How many bytes a string has. */
@@ -334,7 +337,7 @@ export class KeyRecords implements CollectionStore {
 
   setRaw(row: number, isRaw: boolean): void {
     const record = this.rows.recordOf(row);
-    const words = this.#blocks.words[record >>> placeBits]!;
+    const words = this.blocks.words[record >>> placeBits]!;
     const at = ((record & placeMask) << 2) + 1;
     words[at] = isRaw ? words[at]! | rawFlag : words[at]! & ~rawFlag;
   }
@@ -400,7 +403,7 @@ export class KeyRecords implements CollectionStore {
   /** A word from each of the record's first three cache lines: reading them brings a small record into the CPU cache. */
   touch(row: number): number {
     const record = this.rows.recordOf(row);
-    const words = this.#blocks.words[record >>> placeBits]!;
+    const words = this.blocks.words[record >>> placeBits]!;
     const at = (record & placeMask) << 2;
     const last = words.length - 1;
     return words[at + 1]! | words[Math.min(at + 17, last)]! | words[Math.min(at + 33, last)]!;
@@ -415,9 +418,9 @@ export class KeyRecords implements CollectionStore {
       return isPackedKind(this.#headOf(this.rows.recordOf(row)) & kindMask);
     }
     const from = nameFrom(record, this.#headOf(record)) + nameLengthOf(head);
-    packed.copy(this.#blocks.bytes[record >>> placeBits]!, from, 0, dataBytes);
+    packed.copy(this.blocks.bytes[record >>> placeBits]!, from, 0, dataBytes);
     this.#recordBytes += dataBytes - (head >>> textShift);
-    const words = this.#blocks.words[record >>> placeBits]!;
+    const words = this.blocks.words[record >>> placeBits]!;
     words[((record & placeMask) << 2) + 1] =
       (head & 0xffff & ~kindMask) | value.packedForm | (dataBytes << textShift);
     return true;
@@ -438,18 +441,18 @@ export class KeyRecords implements CollectionStore {
 
   /** Continues to compact the records: see `Blocks.defragment`. */
   defragment(countMax: number): boolean {
-    return this.#blocks.defragment(countMax, this.#residents);
+    return this.blocks.defragment(countMax, this.#residents);
   }
 
   /** See `Blocks.discard`. */
   discard(countMax: number): boolean {
-    return this.#blocks.discard(countMax) || this.#values.discard() || this.#packedTexts.discard();
+    return this.blocks.discard(countMax) || this.#values.discard() || this.#packedTexts.discard();
   }
 
   /** A row has another number. */
   rowMoved(from: number, to: number): void {
     const record = this.rows.recordOf(to);
-    this.#blocks.words[record >>> placeBits]![(record & placeMask) << 2] = to;
+    this.blocks.words[record >>> placeBits]![(record & placeMask) << 2] = to;
     if (this.cold.lostRows.delete(from)) this.cold.lostRows.add(to);
     if (this.lastUsedRow === from) this.lastUsedRow = to;
     const longName = this.#longNames.get(from);
@@ -462,8 +465,8 @@ export class KeyRecords implements CollectionStore {
   readonly #residents: Residents = {
     isUsed: (record) => (this.#headOf(record) & kindMask) !== 0,
     move: (record) => {
-      const row = this.#blocks.wordOf(record, 0);
-      this.rows.setRecord(row, this.#blocks.move(record));
+      const row = this.blocks.wordOf(record, 0);
+      this.rows.setRecord(row, this.blocks.move(record));
     },
   };
 
@@ -474,14 +477,14 @@ export class KeyRecords implements CollectionStore {
     const slot = fits && !mayPack ? this.#open.unstoredSlotOf(value) : null;
     const packed = fits && (mayPack || slot !== null) ? value : null;
     const textLength = packed === null ? textLengthOf(named, value) : packed.dataBytes;
-    const record = this.#blocks.allocate(headBytes + named + (textLength < 0 ? numberBytes : textLength));
-    const words = this.#blocks.words[record >>> placeBits]!;
+    const record = this.blocks.allocate(headBytes + named + (textLength < 0 ? numberBytes : textLength));
+    const words = this.blocks.words[record >>> placeBits]!;
     const at = (record & placeMask) << 2;
     const name = nameLength << nameShift;
     words[at] = row;
     if (textLength >= 0) {
       words[at + 1] = (packed === null ? textKind : packed.packedForm) | name | (textLength << textShift);
-      const bytes = this.#blocks.bytes[record >>> placeBits]!;
+      const bytes = this.blocks.bytes[record >>> placeBits]!;
       const from = (at << 2) + headBytes + named;
       if (packed !== null) packed.packed.copy(bytes, from, 0, textLength);
       else writeBytes(bytes, from, value as ByteString);
@@ -491,7 +494,7 @@ export class KeyRecords implements CollectionStore {
       words[at + 2] = this.#packedTexts.add(value);
     } else {
       words[at + 1] = (typeof value === "number" ? integerKind : objectKind) | name;
-      if (typeof value === "number") this.#blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
+      if (typeof value === "number") this.blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
       else words[at + 2] = this.#values.add(value);
       const mayFit = typeof value === "object" && !(value instanceof StringBuffer) && !mayPack;
       if (mayFit && this.#unpacked.push(row) === 1) this.#open.holdsObjects(this);
@@ -515,20 +518,21 @@ export class KeyRecords implements CollectionStore {
   /** Copies the name of `old` to `record`, and frees `old`. */
   #moveName(old: number, record: number): void {
     const from = nameFrom(old, this.#headOf(old));
-    this.#blocks.bytes[old >>> placeBits]!.copy(
-      this.#blocks.bytes[record >>> placeBits]!,
+    this.blocks.bytes[old >>> placeBits]!.copy(
+      this.blocks.bytes[record >>> placeBits]!,
       nameFrom(record, this.#headOf(record)),
       from,
       from + nameLengthOf(this.#headOf(old)),
     );
-    this.#blocks.free(old);
+    this.blocks.free(old);
   }
 
   /** Frees what a record of this kind keeps outside of its block. */
   #dropValue(row: number, record: number, kind: number): void {
     if (isPackedKind(kind)) this.#open.slotOfRow(this, row)?.detach();
     else if (kind === objectKind) this.#values.drop(this.#objectPlaceOf(record));
-    else if (kind === longTextKind) this.#packedTexts.delete(this.#objectPlaceOf(record));
+    else if (kind === longTextKind)
+      this.#packedTexts.delete(this.#objectPlaceOf(record), row === this.keptRow);
     else if (kind === coldKind) this.cold.drop(row, record);
   }
 
@@ -549,7 +553,7 @@ export class KeyRecords implements CollectionStore {
 
   /** Changes a record from an object to a long text, or back. */
   #point(record: number, kind: number, place: number): void {
-    const words = this.#blocks.words[record >>> placeBits]!;
+    const words = this.blocks.words[record >>> placeBits]!;
     const at = (record & placeMask) << 2;
     words[at + 1] = (words[at + 1]! & ~kindMask) | kind;
     words[at + 2] = place;
@@ -567,11 +571,11 @@ export class KeyRecords implements CollectionStore {
   }
 
   #headOf(record: number): number {
-    return this.#blocks.wordOf(record, 1);
+    return this.blocks.wordOf(record, 1);
   }
 
   #objectPlaceOf(record: number): number {
-    return this.#blocks.wordOf(record, 2);
+    return this.blocks.wordOf(record, 2);
   }
 
   #objectAt(record: number): ObjectValue | null {
@@ -585,11 +589,11 @@ export class KeyRecords implements CollectionStore {
     if (open !== null) return open.value;
     const slot = this.#open.take();
     if (slot === null) {
-      const value = copyOfPacked(this.#blocks, record, form);
+      const value = copyOfPacked(this.blocks, record, form);
       this.#rewrite(row, value);
       return value;
     }
-    const length = copyPackedBytes(this.#blocks, record, slot.bytes);
+    const length = copyPackedBytes(this.blocks, record, slot.bytes);
     slot.attach(this, row, length);
     return slot.load(classOfForm(form), length, form);
   }

@@ -84,6 +84,11 @@ export class OpenCollections {
   readonly #withObjects: CollectionStore[] = [];
   #dropped: Forkable[] = [];
 
+  /** How many collections are open. */
+  get count(): number {
+    return this.#usedCount;
+  }
+
   get isInCommand(): boolean {
     return this.#depth > 0;
   }

@@ -1,5 +1,5 @@
 // String values that are too long for a block, each in a buffer outside the JavaScript heap. Its memory is freed as soon as the value is
-// replaced or removed; a JavaScript string would stay until the next full collection. No buffer leaves this file for longer than a command.
+// replaced or removed; a JavaScript string would stay until the next full collection. No buffer leaves this file for longer than an operation.
 
 import { ByteRange, type ByteString, writeBytes } from "../../base/byte-range.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
@@ -52,8 +52,10 @@ export class PackedTexts {
     output.bulkSlice(bytes, 0, bytes.length);
   }
 
-  delete(at: number): void {
-    freeBytes(this.#buffers.delete(at));
+  /** With `isKept`, whoever has its `bytesOf` frees them. */
+  delete(at: number, isKept: boolean = false): void {
+    const bytes = this.#buffers.delete(at);
+    if (!isKept) freeBytes(bytes);
   }
 
   /** See `Objects.discard`. */

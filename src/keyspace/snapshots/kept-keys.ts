@@ -3,11 +3,8 @@
 
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import { type EncodedValue, KeyEntry, type WrittenKey } from "../key-entry.ts";
-import { withoutLeaving } from "../left-behind.ts";
 import { KeyStore } from "../table/key-store.ts";
 import { type NewValue, pagedBytesOf, type Value } from "../../values/value.ts";
-import { freeValue } from "../../values/pages/forkable.ts";
-import { collectSpares } from "../../values/pages/spare-data.ts";
 import { coldBytesMax } from "../tier/tiered-keys.ts";
 import type { Tier } from "../tier/tier.ts";
 import type { OpenCollections } from "../records/open-collections.ts";
@@ -23,14 +20,11 @@ export class KeptKeys {
   /** The row of the key that was taken last, whose long text may still be read; 0 before the first. */
   #takenRow = 0;
   readonly tier: Tier | null;
-  /** So many bytes stay in memory whatever the tier's budget is. */
-  readonly #hotBytesMin: number;
 
-  /** The first two are those of the live keys. */
-  constructor(open: OpenCollections, tier: Tier | null = null, hotBytesMin: number = 0) {
+  /** Both are those of the live keys. */
+  constructor(open: OpenCollections, tier: Tier | null = null) {
     this.store = new KeyStore(open);
     this.tier = tier;
-    this.#hotBytesMin = hotBytesMin;
   }
 
   /** The sequence of the oldest key; Infinity if there is none. */
@@ -52,8 +46,7 @@ export class KeptKeys {
   add(entry: KeyEntry, value: NewValue): void {
     const row = this.#place(entry, value);
     if (this.tier === null) return;
-    const { hotBytes } = this.store.records;
-    if (hotBytes < this.#hotBytesMin || this.tier.hasRoomFor(hotBytes)) return;
+    if (this.tier.hasRoomFor(this.store.records.hotBytes)) return;
     const tiered = this.tier.keysOf(this.store);
     const hasPages = pagedBytesOf(this.store.records.seenObjectOf(row) ?? 0) > 0;
     const bytes = hasPages ? 0 : tiered.movableBytesOf(row);
@@ -73,29 +66,6 @@ export class KeptKeys {
     table.add(entry.key, row);
     deadlines.push(row, entry.sequence);
     return row;
-  }
-
-  /** In no particular order. */
-  *entries(): Generator<KeyEntry, void, void> {
-    const { deadlines } = this.store;
-    for (let place = 0; place < deadlines.size; place++) yield this.store.entryOf(deadlines.rowAt(place));
-  }
-
-  /** Removes all keys. Their values must not be read afterwards. */
-  clear(): void {
-    const { deadlines, records, rows, table } = this.store;
-    while (deadlines.size > 0) {
-      const row = deadlines.rowAt(deadlines.size - 1);
-      deadlines.delete(row);
-      table.delete(records.nameOf(row), row);
-      const value = records.seenObjectOf(row);
-      if (value === null || value.pagedBytes === 0) records.delete(row);
-      else {
-        withoutLeaving(() => records.delete(row));
-        collectSpares(() => freeValue(value));
-      }
-      rows.delete(row);
-    }
   }
 
   /** Removes and returns the oldest key, which must exist. The result is valid until the next call. */

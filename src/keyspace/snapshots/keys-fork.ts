@@ -1,5 +1,5 @@
 // The keys of a database as they were at one moment, read while commands go on changing them: by a snapshot in the order of their creation,
-// by a query by name, or by a rollback. The fork is notified before each change, and a key that may still be read is kept with a fork of its value.
+// or by a query by name. The fork is notified before each change, and a key that may still be read is kept with a fork of its value.
 //
 //   sequence     1 … reached │ reached + 1 …                             … last │ created since
 //                    read    │ live entries not changed since, and those kept   │
@@ -8,12 +8,8 @@ import { assert } from "../../base/assert.ts";
 import { forkOf, type Value } from "../../values/value.ts";
 import { KeyEntry, type WrittenKey } from "../key-entry.ts";
 import type { KeyStore } from "../table/key-store.ts";
-import { restoreKeys } from "../table/restore-keys.ts";
 import type { Timeline } from "../timeline.ts";
 import { KeptKeys } from "./kept-keys.ts";
-
-/** A brief fork keeps so much in memory, and the next one reuses its store unless that has had more. */
-const briefBytesMax = 1024 * 1024;
 
 /** What a database was at the moment of a fork, beside its keys. */
 export interface ForkedDatabase {
@@ -41,11 +37,8 @@ export class KeysFork implements ForkedDatabase {
   /** A row; 0 behind the last. */
   #ahead = 0;
   #removals = 0;
-  /** It ends with the running command. */
-  readonly #isBrief: boolean;
 
-  constructor({ index, lastSequence }: ForkedDatabase, keys: KeyStore, timeline: Timeline, isBrief: boolean) {
-    this.#isBrief = isBrief;
+  constructor({ index, lastSequence }: ForkedDatabase, keys: KeyStore, timeline: Timeline) {
     this.index = index;
     this.lastSequence = lastSequence;
     this.#keys = keys;
@@ -100,7 +93,7 @@ export class KeysFork implements ForkedDatabase {
   /** To be called before anything about `entry` changes but its time of access. */
   keep(entry: KeyEntry): void {
     if (!this.#isOwed(entry) || this.isWanted?.(entry) === false) return;
-    this.#kept ??= this.#newKept();
+    this.#kept ??= new KeptKeys(this.#timeline.openCollections, this.#keys.tiered?.tier ?? null);
     if (entry.isCold) this.#kept.addCold(entry);
     else this.#kept.add(entry, entry.longText ?? forkOf(entry.value));
   }
@@ -110,33 +103,14 @@ export class KeysFork implements ForkedDatabase {
     assert(this.isWanted !== null || !this.#isOwed(entry), "a key that was kept before it changed");
   }
 
-  /** Makes the live keys what they were at the fork, which `next` has not read. */
-  restore(): void {
-    restoreKeys(this.#keys, this.lastSequence, this.#kept, this.#timeline.newAccessMs);
-  }
-
   /** Ends the reading. Later calls do nothing. */
   release(): void {
     const kept = this.#kept;
-    const timeline = this.#timeline;
     this.#keys.forks = this.#keys.forks.filter((each) => each !== this);
     this.#kept = null;
     if (kept === null) return;
     kept.deleteTaken();
-    if (!this.#isBrief || timeline.spareKept !== null || kept.store.records.totalBytes > briefBytesMax)
-      return timeline.discarded.add(kept.store);
-    kept.clear();
-    timeline.spareKept = kept;
-  }
-
-  #newKept(): KeptKeys {
-    const { openCollections, spareKept } = this.#timeline;
-    const tier = this.#keys.tiered?.tier ?? null;
-    if (!this.#isBrief) return new KeptKeys(openCollections, tier);
-    this.#timeline.spareKept = null;
-    if (spareKept?.tier === tier) return spareKept;
-    if (spareKept !== null) this.#timeline.discarded.add(spareKept.store);
-    return new KeptKeys(openCollections, tier, briefBytesMax);
+    this.#timeline.discarded.add(kept.store);
   }
 
   /** It is as it was, may be read, and was not kept yet. */

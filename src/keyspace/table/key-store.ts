@@ -29,6 +29,7 @@ const ttlSamplesMax = 1000;
 /** In blocks, which take up to 0.1 ms each. */
 const discardedAtOnce = 16;
 const releasedRowsAtOnce = 4000;
+const removedAtOnce = 64;
 
 export class KeyStore {
   readonly records: KeyRecords;
@@ -119,6 +120,24 @@ export class KeyStore {
     this.order.delete(row);
     this.records.delete(row);
     this.rows.delete(row);
+  }
+
+  /** Takes out a key with all that refers to it. */
+  remove(row: number): void {
+    const entry = this.entryOf(row);
+    this.hashExpiries.remove(entry);
+    if (this.hasExpiry(row)) this.deadlines.delete(row);
+    this.delete(row, entry.key);
+  }
+
+  /** The same for all keys whose sequence is above `lastSequence`, newest first. */
+  removeAfter(lastSequence: number): void {
+    for (;;) {
+      const newest = this.order.descendingFrom(Number.MAX_SAFE_INTEGER).take(removedAtOnce).toArray();
+      const created = newest.filter((row) => this.rows.sequenceOf(row) > lastSequence);
+      for (const row of created) this.remove(row);
+      if (created.length < removedAtOnce) return;
+    }
   }
 
   /** No more keys can be added. */

@@ -96,16 +96,23 @@ export class TieredKeys implements ColdValues {
 
   /** Makes the value cold. `loadedFrom` is the page where it was if the key has not changed since, or else 0. False if the disk takes no more. */
   spill(row: number, loadedFrom: number): boolean {
+    const cold = this.store(row, loadedFrom);
+    if (cold !== null) this.keys.records.setCold(row, cold);
+    return cold !== null;
+  }
+
+  /** As `spill`, but the key keeps its value, and the caller is the user of the result. */
+  store(row: number, loadedFrom: number): ColdValue | null {
     const { records } = this.keys;
     const { store } = this.tier;
-    if (loadedFrom === 0 && !store.canAppend) return false;
+    if (loadedFrom === 0 && !store.canAppend) return null;
     const value = records.isText(row) ? records.seenObjectOf(row) : (records.seenValueOf(row) as Collection);
     const hasPages = value !== null && value.pagedBytes >= pagedBytesMin;
-    if (hasPages && !store.canAppend) return false;
+    if (hasPages && !store.canAppend) return null;
     const bytes = hasPages ? this.#encodeTables(value) : this.#encode(row, value);
     // A collection can change its encoding without a new version.
     const isStored = !hasPages && loadedFrom !== 0 && store.has(loadedFrom, bytes);
-    if (!hasPages && !isStored && !store.canAppend) return false;
+    if (!hasPages && !isStored && !store.canAppend) return null;
     if (isStored) store.retain(loadedFrom);
     const stored = isStored ? loadedFrom : store.add(bytes);
     if (hasPages) this.tier.tables.add(stored, bytes);
@@ -114,16 +121,8 @@ export class TieredKeys implements ColdValues {
     const form = value === null ? stringForms.text : recordOf(value).snapshot.formOf(value);
     const freedBytes = hasPages ? bytes.length : dataBytes + overheadBytes;
     this.coldCount++;
-    records.setCold(row, {
-      stored,
-      dataBytes,
-      overheadBytes,
-      stamp: this.tier.stampAfter(freedBytes),
-      form,
-      hasPages,
-    });
     if (value !== null) recordGarbage(freedBytes);
-    return true;
+    return { stored, dataBytes, overheadBytes, stamp: this.tier.stampAfter(freedBytes), form, hasPages };
   }
 
   /** One more key is about to have this value. */

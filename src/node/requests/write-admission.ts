@@ -49,6 +49,8 @@ export function admitWrite(request: Request, commands: CommandTable, level: numb
         mayRunLong: caller.mayRunLong || mayRunLong,
         seesOneServer: caller.seesOneServer === true && rules.logsStandaloneClients,
         isNode: caller.isNode === true || isNode,
+        speaksResp3:
+          rules.undoesOperations && command.isTransaction === true && request.requester.reply.protocol === 3,
       };
   return levelRefusal(request, level) ?? laterCallRefusal(request, commands, level);
 }

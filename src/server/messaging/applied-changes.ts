@@ -11,7 +11,7 @@ import { slotOfName } from "../../shard-state/pins.ts";
 import { KeyWatch } from "./key-watch.ts";
 import { MessageGaps } from "./message-gaps.ts";
 import type { MessageSource, MessageWait, Messaging, MessagingClients } from "./messaging.ts";
-import { ShardChanges } from "./shard-changes.ts";
+import { mayMatchEvents, ShardChanges } from "./shard-changes.ts";
 import { ShardChannels } from "./shard-channels.ts";
 import { SubscriberReports } from "./subscriber-reports.ts";
 
@@ -32,6 +32,8 @@ export interface AppliedChangesOptions {
   readonly appliesPastEntries: () => boolean;
   /** Called for every message, including those of past entries. */
   readonly published: (channel: string, message: string, kind: MessageKind) => void;
+  /** The running command has had notifications for which `published` was not called. */
+  readonly eventsMissed?: () => void;
 }
 
 /** One for each node. */
@@ -75,6 +77,12 @@ export class AppliedChanges implements MessageSource {
       publish: (channel, message, isLogged) => {
         this.publish(channel, message, isLogged ? "event" : "local-event");
         this.shardChanges.notified(channel, message, isLogged);
+      },
+      eventsMissed: () => {
+        if (config.get("notify-keyspace-events").size === 0) return;
+        this.shardChanges.entriesSkipped();
+        this.#gaps.disconnect(mayMatchEvents);
+        options.eventsMissed?.();
       },
     });
     this.#shardChannels = new ShardChannels({ ...options, clients: () => clients.values(), subscriptions });

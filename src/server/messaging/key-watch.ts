@@ -22,6 +22,8 @@ export interface KeyWatchOptions {
   readonly eventClasses: () => ReadonlySet<string>;
   /** `isLogged`: every node of the shard publishes the same. */
   readonly publish: (channel: string, message: string, isLogged: boolean) => void;
+  /** Notifications that were due have not been published. */
+  readonly eventsMissed: () => void;
   /** For the tracking clients of other shards. */
   readonly buffer: Pick<ChangeBuffer, "add" | "interrupt" | "isRead">;
 }
@@ -138,6 +140,11 @@ export class KeyWatch implements KeyspaceObserver, DetailObserver {
   stateReplaced(): void {
     this.#isReplaced = true;
     this.#options.buffer.interrupt();
+  }
+
+  changesMissed(): void {
+    this.stateReplaced();
+    this.#options.eventsMissed();
   }
 
   keyMissed(dbIndex: number, key: string): void {

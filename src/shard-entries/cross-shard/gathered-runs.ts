@@ -100,10 +100,10 @@ export class GatheredRound {
     return context.within(scope, () => {
       let replies: readonly string[] = [];
       let failure: PartResult["failure"] = null;
-      context.attempts.run(
-        () => void (replies = runCalls(context, this.#part.calls, this.#part.protocol)),
-        (obstacle) => (failure = this.#failureAfter(obstacle)) === null,
-      );
+      context.attempts.run(() => void (replies = runCalls(context, this.#part.calls, this.#part.protocol)), {
+        keeps: (obstacle) =>
+          (failure = this.#failureAfter(context.attempts.ofTransaction(obstacle))) === null,
+      });
       finder?.end();
       const changes = failure === null ? gathering.changes(this.#flushes, this.#readOnly) : noChanges;
       gathering.end(effects, (db) => failure === null && this.#view?.isFlushed(db) === true);

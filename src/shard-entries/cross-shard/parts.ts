@@ -91,8 +91,9 @@ export function runCalls(context: DataContext, calls: readonly InnerCall[], prot
   let budget = new TransactionBudget(context);
   let bytes = 0;
   buffer.protocol = protocol;
-  return calls.map(({ args, dbIndex }) => {
+  const replies = calls.map(({ args, dbIndex }) => {
     if (args.length === 0) {
+      budget.end();
       budget = new TransactionBudget(context);
       if (bytes > actualReplyBytesMax) context.attempts.stop(crossShardErrors.repliesTooLarge);
       return "";
@@ -105,4 +106,6 @@ export function runCalls(context: DataContext, calls: readonly InnerCall[], prot
     bytes += buffer.sizeBytes;
     return byteStringOf(buffer.takeAll());
   });
+  budget.end();
+  return replies;
 }

@@ -68,10 +68,9 @@ export interface Trial {
 /** Runs a prepared part as of `atMs`, and rolls it back. Without `mayPublish`, it stops at a script that does. */
 export function tryPipeline(context: DataContext, part: Part, atMs: number, mayPublish: boolean): Trial {
   let trial: Trial = { replies: [], stop: "state", messages: new Map() };
-  context.attempts.run(
-    () => void (trial = runUntilStop(context, part, atMs, mayPublish)),
-    () => false,
-  );
+  context.attempts.run(() => void (trial = runUntilStop(context, part, atMs, mayPublish)), {
+    keeps: () => false,
+  });
   return trial;
 }
 
@@ -87,7 +86,7 @@ export function runTriedCalls(context: DataContext, part: Part, ending: Ending):
         context.executeSeparately({ ...call, caller: part.caller, isAdmitted: true }, noReply);
     }
   };
-  // A script can differ from its trial only if a definition, a limit, the free memory or a count of receivers has changed since.
+  // A script can differ from its trial only if a definition, a limit or a count of receivers has changed since.
   const refusal = crossShardErrors.scriptLeftItsKeys;
   const replies = runSeparately(context, part.calls.slice(0, triedCount), part.protocol, {
     caller: part.caller,
@@ -95,7 +94,7 @@ export function runTriedCalls(context: DataContext, part: Part, ending: Ending):
     scopeOf(call, at) {
       const [, channel, text] = messages.get(at)?.find(({ isOwn }) => isOwn)?.message.args ?? [];
       const allows = ({ args }: FoundCall): boolean => args[1] === channel && args[2] === text;
-      return scopeOfCall(context, part, { at, atMs, call, refusal, allows });
+      return { ...scopeOfCall(context, part, { at, atMs, call, refusal, allows }), isDecided: true };
     },
   });
   publishBefore(replies.length);
@@ -114,7 +113,7 @@ export function readPipeline(
   let replies: readonly string[] = [];
   context.attempts.run(
     () => void ({ replies } = runUntilStop(context, { id: null, caller, calls, protocol }, nowMs, false)),
-    () => replies.length === calls.length,
+    { keeps: () => replies.length === calls.length },
   );
   return replies;
 }
@@ -147,6 +146,7 @@ function runUntilStop(context: DataContext, part: Part, atMs: number, mayPublish
     if (keys.length > 0)
       context.within(scope, () => new TransactionBudget(context).execute(call, call.dbIndex, buffer));
     const reply = byteStringOf(buffer.takeAll());
+    context.attempts.checkEnd();
     if (context.attempts.isStopped) return ended("call");
     // Another shard may have the script.
     if (pipelinedScriptsOf(context.commands, call).length > 0 && reply.includes(errorReply(errors.noScript)))
@@ -166,7 +166,7 @@ function sizeOf(args: readonly string[]): number {
   return args.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** Whether more would happen around the call than in a trial, which refuses nothing for memory, serves no blocked client and frees no expired field. */
+/** Whether more would happen around the call than in a trial, which refuses no single command for memory, serves no blocked client and frees no expired field. */
 function mayDiffer(
   { allowance, caller, keyspace }: DataContext,
   part: Part,

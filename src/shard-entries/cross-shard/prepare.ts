@@ -177,14 +177,15 @@ function reportOf(context: DataContext, shard: Shard, prepare: Prepare): Omit<Fo
   };
 }
 
-/** As `tryPart`, if the coordinator has asked for that. */
-function trialOf(context: DataContext, shard: Shard, { id, trialAtMs = 0 }: Prepare): Needs | string | null {
-  if (trialAtMs === 0) return null;
-  return tryPart(
-    context,
-    storedPartOf(id, shard.transactions.prepared.get(id)!, context.keyspace.level),
-    trialAtMs,
-  );
+/** As `tryPart`, if the coordinator has asked for that, or a limit might stop the part when the transaction is decided already. */
+function trialOf(context: DataContext, shard: Shard, prepare: Prepare): Needs | string | null {
+  const { calls, home, id, isPipeline, trialAtMs = 0 } = prepare;
+  const runsWhenDecided = home !== shard.id && !isPipeline && calls.length > 0;
+  if (trialAtMs === 0 && !(runsWhenDecided && context.attempts.needsLimits)) return null;
+  const part = storedPartOf(id, shard.transactions.prepared.get(id)!, context.keyspace.level);
+  const failure = tryPart(context, part, trialAtMs || null);
+  if (failure === null) shard.transactions.reserveMemory(id, context.room.peakBytes);
+  return failure;
 }
 
 /** The earliest expiry time of the keys and their fields; 0 if none has a TTL. */

@@ -1,6 +1,6 @@
-// Runs the part of a transaction that a shard has stored. From feature level 16 on, a part that may reach other keys is an attempt
-// (engine/slots/attempts.ts). The home's runs when the transaction is decided, and can still abort it. Any other is tried before that, under
-// its locks and with the time and the random numbers that it will have.
+// Runs the part of a transaction that a shard has stored. A part that may reach other keys or exceed a limit is an attempt
+// (engine/slots/attempt-runner.ts). The home's runs when the transaction is decided, and can still abort it. Any other is tried before that,
+// under its locks; if it has scripts, with the time and the random numbers that it will have.
 
 import { rulesAt } from "../../base/level-rules.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -8,7 +8,7 @@ import { mayReachOtherKeys, type Obstacle, type PartScope } from "../../engine/s
 import { foundCalls } from "../../engine/slots/footprint.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
-import { type PreparedPart, roundOf } from "../../shard-state/transactions.ts";
+import { type PreparedPart, roundOf, saysNoMemory } from "../../shard-state/transactions.ts";
 import { hasPatternKeys } from "./gathering.ts";
 import { type Ending, type Needs, type PartCalls, readPartCalls } from "./messages.ts";
 import { runCalls } from "./parts.ts";
@@ -33,7 +33,7 @@ export function storedPartOf(id: string, part: PreparedPart, level: number): Sto
   const reader = new TextReader(part.texts);
   const caller = {
     user: reader.text(),
-    noMemory: reader.flag(),
+    noMemory: saysNoMemory(reader.text()),
     mayRunLong: true,
     seesOneServer: rulesAt(level).logsStandaloneClients,
   };
@@ -69,32 +69,33 @@ export function runPart(
   if (isPipeline && ending.triedCount !== undefined)
     return { replies: runTriedCalls(context, part, ending), failure: null };
   if (isPipeline) return { replies: runSeparately(context, calls, protocol, part), failure: null };
-  return context.within(scopeOf(context, part, ending.atMs, context.keyspace.shard!.id), () => {
+  const { attempts, keyspace } = context;
+  return context.within({ ...scopeOf(context, part, ending.atMs, keyspace.shard!.id), isDecided }, () => {
     storeChanges(context, part, ending);
     const all = ending.runsPart ? [...calls, ...ending.calls] : ending.calls;
-    if (!isAttempt(context, part)) return { replies: runCalls(context, all, protocol), failure: null };
+    const isForKeys = mayReachKeys(context, part);
+    if (!isForKeys && !attempts.needsLimits)
+      return { replies: runCalls(context, all, protocol), failure: null };
     let replies: readonly string[] = [];
-    const obstacle = context.attempts.run(
-      () => void (replies = runCalls(context, all, protocol)),
-      (found) => isDecided || found === null,
-    );
-    return { replies, failure: isDecided ? null : failureOf(obstacle) };
+    const obstacle = attempts.run(() => void (replies = runCalls(context, all, protocol)), {
+      isForKeys,
+      keeps: (found) => isDecided || found === null,
+    });
+    return { replies, failure: isDecided ? null : failureOf(attempts.ofTransaction(obstacle)) };
   });
 }
 
-/** Runs a part and rolls it back. Returns as `PartResult.failure`. */
-export function tryPart(context: DataContext, part: StoredPart, atMs: number): Needs | string | null {
-  return context.within(scopeOf(context, part, atMs, context.keyspace.shard!.id), () =>
-    failureOf(
-      context.attempts.run(
-        () => void runCalls(context, part.calls, part.protocol),
-        () => false,
-      ),
-    ),
-  );
+/** Runs a part and rolls it back; without `atMs`, only for the limits. Returns as `PartResult.failure`. */
+export function tryPart(context: DataContext, part: StoredPart, atMs: number | null): Needs | string | null {
+  const { attempts, keyspace } = context;
+  return context.within(scopeOf(context, part, atMs ?? keyspace.clockMs, keyspace.shard!.id), () => {
+    const options = { isForKeys: atMs !== null, keeps: () => false };
+    const obstacle = attempts.run(() => void runCalls(context, part.calls, part.protocol), options);
+    return failureOf(attempts.ofTransaction(obstacle));
+  });
 }
 
-function isAttempt({ commands }: DataContext, { calls, id }: StoredPart): boolean {
+function mayReachKeys({ commands }: DataContext, { calls, id }: StoredPart): boolean {
   return roundOf(id) !== null && foundCalls(commands, calls).some(mayReachOtherKeys);
 }
 

@@ -59,6 +59,7 @@ export const tryCommand = dataCommand({
       part?.isPipeline === true && userNameOf(part.caller.user) === userNameOf(caller.user)
         ? tryPipeline(context, part, Number(args[1]), mayPublish)
         : { replies: [], stop: "state", messages: new Map() };
+    if (replies.length > 0) keyspace.shard!.transactions.reserveMemory(id, context.room.peakBytes);
     const writer = new TextWriter()
       .number(replies.length)
       .number(keyspace.shard?.transactions.waitingCount ?? 0)

@@ -178,6 +178,11 @@ export class CuckooFilter implements Collection, Header, Sketch {
     return true;
   }
 
+  /** Whether the next deletion may compact the filter. */
+  get mayCompactSoon(): boolean {
+    return this.subFilters.length > 1 && this.deletionCount + 1 > (this.itemCount - 1) * deletedShareMax;
+  }
+
   /** See compaction.ts. Does not throw. */
   compact(isThorough: boolean, budget: Budget): void {
     this.#keepSubFilters(compact(this.subFilters, this.settings.bucketSize, isThorough, budget));

@@ -46,11 +46,20 @@ export class Edit implements Tree {
   /** The functions that undo each change so far; null unless `allowUndo` was called. */
   #undo: (() => void)[] | null = null;
 
-  constructor(document: JsonValue, budget: Budget) {
+  /** Those that `#willCopy` has been told of. */
+  readonly #announced: Set<Json> | null;
+  readonly #willCopy: ((bytes: number) => void) | null;
+
+  /** `willCopy` gets the size of each array and object before its first change, as if the document were shared. It may throw. */
+  constructor(document: JsonValue, budget: Budget, willCopy: ((bytes: number) => void) | null = null) {
     this.#document = document;
     this.#budget = budget;
     this.#size = document.rootSize;
+    this.#willCopy = willCopy;
+    this.#announced = willCopy && new Set();
+    willCopy?.(shallowBytesOf(document.root));
     this.#root = document.ownRoot;
+    this.#announced?.add(this.#root);
   }
 
   get root(): Json {
@@ -179,10 +188,17 @@ export class Edit implements Tree {
     const { key, parent } = match;
     if (parent !== null) this.#own(parent);
     if (!isContainer(match.value)) return;
-    const value = (match.value = this.#document.owned(this.#valueAt(match)));
+    const value = (match.value = this.#owned(this.#valueAt(match)));
     if (parent === null) this.#root = value;
     else if (parent.value instanceof JsonObject) parent.value.set(key as string, value);
     else (parent.value as Json[])[key as number] = value;
+  }
+
+  #owned(container: Json): Json {
+    if (this.#announced?.has(container) === false) this.#willCopy!(shallowBytesOf(container));
+    const own = this.#document.owned(container);
+    this.#announced?.add(own);
+    return own;
   }
 
   #setElement(array: Json[], at: number, value: Json): void {
@@ -198,7 +214,7 @@ export class Edit implements Tree {
       const member = target.get(name);
       if (change === null) this.#removeMember(target, name);
       else if (change instanceof JsonObject && member instanceof JsonObject) {
-        const own = this.#document.owned(member) as JsonObject;
+        const own = this.#owned(member) as JsonObject;
         target.set(name, own);
         this.#mergeMembers(own, change);
       } else this.setMember(target, name, patched(change));
@@ -281,4 +297,9 @@ export function innermostFirst<Each extends Match>(matches: readonly Each[]): re
   if (matches.length < 2) return matches;
   const byLevel = [...Map.groupBy(matches, ({ level }) => level)].toSorted(([one], [other]) => other - one);
   return byLevel.flatMap(([, own]) => own);
+}
+
+/** What a copy of the container takes without its children. Part of feature level 20. */
+function shallowBytesOf(json: Json): number {
+  return Array.isArray(json) ? 64 + 8 * json.length : json instanceof JsonObject ? 64 + 64 * json.size : 0;
 }

@@ -4,7 +4,7 @@
 // Nodes are joined by the rule of the merging digest with the scale function k2 (Dunning and Ertl, 2019). The order of the operations is
 // RedisBloom's, so that both round alike, and the logarithm is the same on every processor.
 
-import { type Budget, BudgetError } from "../../base/budget.ts";
+import { type Budget, CommandError } from "../../base/budget.ts";
 import { logarithm } from "../../base/numbers/powers.ts";
 import { completed, type Sliced } from "../../base/slices.ts";
 import { type Header, weightLimit } from "./header.ts";
@@ -40,7 +40,7 @@ export class Draft {
     const { header, nodes } = this;
     this.#budget.spend(stepsPerNode);
     if (header.freeCount <= 0) this.compress();
-    if (header.freeCount < 0 || header.weight + weight >= weightLimit) throw new BudgetError(overflowError);
+    if (header.freeCount < 0 || header.weight + weight >= weightLimit) throw new CommandError(overflowError);
     nodes[2 * header.nodeCount] = mean;
     nodes[2 * header.nodeCount + 1] = weight;
     header.countNode(mean, weight);

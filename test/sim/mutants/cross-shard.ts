@@ -59,20 +59,20 @@ export const crossShard: readonly Mutant[] = [
       "      this.callCount = at;\n      for (const [id, { count }] of trials) counts.set(id, count);\n",
   }),
   mutant("rollback-leaves-write", "a key that a script has created stays when the script is rolled back", {
-    file: "keyspace/table/restore-keys.ts",
-    find: "for (const row of [...keys.order.ascendingAfter(lastSequence)]) remove(keys, row);",
+    file: "keyspace/savepoint/savepoint.ts",
+    find: "for (const { keys, lastSequence } of this.#stores) keys.removeAfter(lastSequence);",
     replace: "",
   }),
   mutant("rollback-leaves-notification", "subscribers hear of a change that is rolled back", {
     file: "keyspace/keyspace.ts",
-    find: "if (observer !== null) this.observer = new DeferredObserver(observer, savepoint);",
+    find: "this.observer = new DeferredObserver(observer, savepoint, spareBytes);",
     replace: "",
   }),
   mutant("rollback-leaves-version", "a key that is rolled back keeps the version of its change", {
-    file: "keyspace/table/restore-keys.ts",
-    find: "const { key, sequence, version } = old;",
+    file: "keyspace/savepoint/old-keys.ts",
+    find: "const version = chunk.doubles[at >>> 3]!;",
     replace:
-      "const { key, sequence } = old; const version = keys.table.rowOf(key) === 0 ? old.version : keys.rows.versionOf(keys.table.rowOf(key));",
+      "const version = changedRow === 0 ? chunk.doubles[at >>> 3]! : keys.rows.versionOf(changedRow) + 1;",
   }),
   mutant("write-passes-script", "a write is executed although the script before it has to run again", {
     file: "engine/execution.ts",

@@ -1,62 +1,18 @@
-// The allowance of an entry, as every replica applies it.
+// The allowance of an entry at feature level 19, whose logs are still replayed. room.test.ts has today's rules.
 
 import { expect, test } from "bun:test";
-import { allCommands } from "../../src/commands/all-commands.ts";
-import { nobody } from "../../src/engine/call.ts";
-import { Execution } from "../../src/engine/execution.ts";
-import { CommandTable } from "../../src/engine/table.ts";
 import { transactionArgs } from "../../src/engine/transactions/codec.ts";
-import { databaseCount } from "../../src/keyspace/database-count.ts";
-import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { errors } from "../../src/resp/errors.ts";
-import { ReplyRecorder, replyText } from "../commands/reply-recorder.ts";
-
-const table = new CommandTable(allCommands);
-const megabyte = 2 ** 20;
-const oom = `(error) ${errors.outOfMemory}`;
-const reserveBytes = 100_000;
-/** How much of the three reserves is used up. */
-const full = (usedCount) => ({ dataBytes: (1 - usedCount) * reserveBytes, workBytes: 30 * megabyte });
-
-class Replica {
-  keyspace = new Keyspace(databaseCount);
-  #execution = new Execution(this.keyspace, table);
-  #index = 0;
-
-  /** Applies the commands as one entry, and gives their replies. */
-  entry(given, ...calls) {
-    const base = { baseBytes: this.keyspace.dataBytes, reserveBytes, lacksDisk: false, isTiered: false };
-    this.#execution.allowance.beginEntry(given && { ...base, ...given }, 0);
-    this.#execution.beginEntry(++this.#index, 1000, 1);
-    return calls.map((call) => {
-      const args = typeof call === "string" ? call.split(" ") : call;
-      const reply = new ReplyRecorder(2);
-      const caller = { ...nobody, mayRunLong: true };
-      this.#execution.run({ command: table.lookup(args).command, args, dbIndex: 0, caller }, reply);
-      return replyText(reply.only, 2);
-    });
-  }
-
-  one(given, call) {
-    return this.entry(given, call)[0];
-  }
-
-  script(given, text, ...args) {
-    return this.one(given, ["EVAL", text, "0", ...args]);
-  }
-}
-
-const free = (megabytes) => ({ dataBytes: megabytes * megabyte, workBytes: megabytes * megabyte });
-const fillKeys = "for at = 1, ARGV[1] do redis.call('set', 'k' .. at, string.rep('x', 10000)) end return 1";
+import { fillKeys, free, full, megabyte, oom, Replica, worker } from "./limited-replica.ts";
 
 test("a script is refused the call that exceeds the allowance, and keeps its earlier writes", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   expect(replica.script(free(20), fillKeys, "5000")).toStartWith(oom);
   expect(replica.keyspace.dataBytes / megabyte).toBeWithin(15, 17);
 });
 
 test("with tiers, a script may add more than the memory holds", () => {
-  expect(new Replica().script({ ...free(20), isTiered: true }, fillKeys, "5000")).toBe("(integer) 1");
+  expect(new Replica(19).script({ ...free(20), isTiered: true }, fillKeys, "5000")).toBe("(integer) 1");
 });
 
 test("the commands of an entry or a transaction share the allowance, whatever the size of their arguments", () => {
@@ -67,14 +23,14 @@ test("the commands of an entry or a transaction share the allowance, whatever th
     true,
   );
   for (const sent of [calls, [transaction]]) {
-    const replica = new Replica();
+    const replica = new Replica(19);
     expect(replica.entry(free(5), ...sent).at(-1)).toContain(oom);
     expect(replica.keyspace.dataBytes / megabyte).toBeWithin(3.5, 4.5);
   }
 });
 
 test("what earlier entries have added since the leader measured counts", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   const given = { ...free(40), baseBytes: replica.keyspace.dataBytes };
   expect(replica.script(given, fillKeys, "3000")).toBe("(integer) 1");
   expect(replica.script(given, fillKeys.replace("'k'", "'other'"), "3000")).toStartWith(oom);
@@ -82,20 +38,20 @@ test("what earlier entries have added since the leader measured counts", () => {
 });
 
 test("zeros that take no memory use up nothing, in their entry or the next", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   const given = { ...free(20), baseBytes: replica.keyspace.dataBytes };
   expect(replica.entry(given, "SETBIT sparse 4000000000 1", "SET a b")).toEqual(["(integer) 0", "OK"]);
   expect(replica.one(given, "SET c d")).toBe("OK");
 });
 
 test("deleting them gives no allowance", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   replica.one(null, "SETBIT sparse 4000000000 1");
   expect(replica.script(free(20), `redis.call('del', 'sparse') ${fillKeys}`, "5000")).toStartWith(oom);
 });
 
 test("a script's own memory counts, and so do the replies of its calls", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   const stopped = /^\(error\) OOM Script stopped: it needs more than the \d+\.\d+M of memory/;
   expect(replica.script(free(20), "return #string.rep('x', 3e7)")).toMatch(stopped);
   expect(replica.script(free(200), "return #string.rep('x', 3e7)")).toBe("(integer) 30000000");
@@ -104,10 +60,8 @@ test("a script's own memory counts, and so do the replies of its calls", () => {
   expect(replica.script(free(200), "return #redis.call('get', 'long')")).toBe("(integer) 10000001");
 });
 
-const worker = "local job = redis.call('lpop', 'jobs') redis.call('hset', 'done', job, ARGV[1]) return job";
-
 test("a script that fails for lack of a reserve is undone, but not one that catches the error", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   const result = "r".repeat(2000);
   replica.one(null, "RPUSH jobs a b c");
   expect(replica.script(full(0.5), worker, result)).toBe('"a"');
@@ -118,7 +72,7 @@ test("a script that fails for lack of a reserve is undone, but not one that catc
 });
 
 test("a script that can be undone copies no key that it only reads", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   replica.entry(null, "TS.ADD read 1 1 LABELS a b", "TS.ADD written 1 1 LABELS a b");
   const series = replica.keyspace.db(0).peek("read").value;
   const text = `redis.call('ts.mget', 'filter', 'a=b') redis.call('ts.add', 'written', 2, 2)
@@ -129,7 +83,7 @@ test("a script that can be undone copies no key that it only reads", () => {
 });
 
 test("a script that has changed much is not undone", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   replica.script(null, "for at = 1, 5000 do redis.call('rpush', 'jobs', at) end");
   const popping = "for at = 1, 4000 do redis.call('lpop', 'jobs') end redis.call('set', 'k', ARGV[1])";
   expect(replica.script(full(3), popping, "x".repeat(100_000))).toStartWith(oom);
@@ -137,7 +91,7 @@ test("a script that has changed much is not undone", () => {
 });
 
 test("the second reserve is for small scripts, and the third for commands that Redis never refuses", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   replica.entry(null, "RPUSH jobs a b c", "XADD s 1-1 a b", "XADD s 1-2 a b", "XGROUP CREATE s g 0");
   const read = "XREADGROUP GROUP g me COUNT 1 STREAMS s >";
   expect(replica.script(full(1.5), worker, "r")).toBe('"a"');
@@ -149,7 +103,7 @@ test("the second reserve is for small scripts, and the third for commands that R
 });
 
 test("without any reserve, what adds no data still works", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   replica.entry(null, "RPUSH jobs a b c", ["SET", "large", "x".repeat(5000)], "XADD s 1-1 a b");
   replica.entry(null, "XGROUP CREATE s g 0", "XREADGROUP GROUP g me STREAMS s >");
   const none = { dataBytes: -10 * megabyte, workBytes: -megabyte };
@@ -162,7 +116,7 @@ test("without any reserve, what adds no data still works", () => {
 });
 
 test("a command that needs more temporary memory than is left changes nothing", () => {
-  const replica = new Replica();
+  const replica = new Replica(19);
   replica.script(null, "for at = 1, 30000 do redis.call('xadd', 's', '*', 'f', string.rep('x', 200)) end");
   replica.one(null, "XGROUP CREATE s g 0");
   const { dataBytes } = replica.keyspace;

@@ -1,0 +1,107 @@
+// The memory that a savepoint takes for the keys that it keeps. Replicas differ in how they store a value, and so in the pages that they copy.
+// Therefore this is an estimate from replicated sizes, and from what each command says that it may change. Its numbers decide the results of
+// log entries: changing one needs a feature level.
+
+import type { KeyEntry } from "../key-entry.ts";
+import type { KeyStore } from "../table/key-store.ts";
+
+/** A page, as the estimates count it. */
+export const copiedPageBytes: number = 8 * 1024;
+/** A value up to this size counts as copied whole. */
+const smallBytesMax = 8 * copiedPageBytes;
+/** For the pages at the ends of a large value, and the tops of its tables. */
+const firstCopyBytes = 4 * copiedPageBytes;
+/** The place of a key in the list of old keys. */
+const listedBytes = 40;
+
+/** A large value that was there before, and whose old state is kept. */
+interface LargeValue {
+  readonly oldBytes: number;
+  /** After its last change. */
+  sizeBytes: number;
+  copiedBytes: number;
+  retainedBytes: number;
+}
+
+/** One for each savepoint. */
+export class KeptSizes {
+  /** For the keys themselves, which never leave the memory. */
+  keyBytes = 0;
+  /** Copies of values and pages. */
+  copiedBytes = 0;
+  /** What has left the data, but is not free. */
+  retainedBytes = 0;
+  /** By the sequences of their keys. */
+  #large: Map<KeyStore, Map<number, LargeValue>> | null = null;
+
+  /** The key is kept from now on. With `isRemoved` its record stays where it is. */
+  add(keys: KeyStore, entry: KeyEntry, isRemoved: boolean): void {
+    const oldBytes = sizeOf(entry);
+    this.keyBytes += listedBytes;
+    if (isRemoved) this.retainedBytes += oldBytes;
+    else if (oldBytes <= smallBytesMax) this.copiedBytes += oldBytes;
+    else {
+      const value = { oldBytes, sizeBytes: oldBytes, copiedBytes: 0, retainedBytes: 0 };
+      this.#valuesIn(keys).set(entry.sequence, value);
+      this.#update(value, firstCopyBytes, 0);
+    }
+  }
+
+  /** Whether changes of the key's value copy parts of it. */
+  isLarge(keys: KeyStore, entry: KeyEntry): boolean {
+    return this.#large !== null && this.#find(keys, entry) !== undefined;
+  }
+
+  /** A change of the value is about to copy up to `bytes`. */
+  copies(keys: KeyStore, entry: KeyEntry, bytes: number): void {
+    const value = this.#find(keys, entry);
+    if (value !== undefined) this.#update(value, value.copiedBytes + bytes, value.retainedBytes);
+  }
+
+  /** The value has been changed in place. */
+  changed(keys: KeyStore, entry: KeyEntry): void {
+    const value = this.#find(keys, entry);
+    if (value === undefined) return;
+    const sizeBytes = sizeOf(entry);
+    this.#update(value, value.copiedBytes, value.retainedBytes + Math.max(0, value.sizeBytes - sizeBytes));
+    value.sizeBytes = sizeBytes;
+  }
+
+  /** The key is about to lose its value, and with it the copies. */
+  dropped(keys: KeyStore, entry: KeyEntry): void {
+    const value = this.#find(keys, entry);
+    if (value === undefined) return;
+    this.#update(value, 0, value.oldBytes);
+    this.#valuesIn(keys).delete(entry.sequence);
+  }
+
+  /** The value of one key has become that of another, and the first is about to be removed. */
+  moved(keys: KeyStore, entry: KeyEntry, toKeys: KeyStore, to: KeyEntry): void {
+    const value = this.#find(keys, entry);
+    if (value === undefined) return;
+    this.#valuesIn(keys).delete(entry.sequence);
+    this.#valuesIn(toKeys).set(to.sequence, value);
+  }
+
+  #find(keys: KeyStore, entry: KeyEntry): LargeValue | undefined {
+    return this.#large?.get(keys)?.get(entry.sequence);
+  }
+
+  #valuesIn(keys: KeyStore): Map<number, LargeValue> {
+    return (this.#large ??= new Map()).getOrInsertComputed(keys, () => new Map());
+  }
+
+  /** Together they are never more than the old value. */
+  #update(value: LargeValue, copiedBytes: number, retainedBytes: number): void {
+    const retained = Math.min(retainedBytes, value.oldBytes);
+    const copied = Math.min(copiedBytes, value.oldBytes - retained);
+    this.retainedBytes += retained - value.retainedBytes;
+    this.copiedBytes += copied - value.copiedBytes;
+    value.retainedBytes = retained;
+    value.copiedBytes = copied;
+  }
+}
+
+function sizeOf(entry: KeyEntry): number {
+  return entry.recordBytes + entry.overheadBytes;
+}

@@ -1,0 +1,176 @@
+// The state of a keyspace before an operation that may have to be rolled back. A key is kept before its first change (old-keys.ts). Any other
+// change is either deferred until the savepoint is released, or registers how it is undone. The revision and the order of creation count on,
+// so no version is ever given twice.
+
+import { assert } from "../../base/assert.ts";
+import type { ByteString } from "../../base/byte-range.ts";
+import type { KeyEntry } from "../key-entry.ts";
+import { hashOfName } from "../removed-keys.ts";
+import type { KeyStore } from "../table/key-store.ts";
+import type { Timeline } from "../timeline.ts";
+import { KeptSizes } from "./kept-sizes.ts";
+
+type Action = () => void;
+
+/** The command that runs within the operation. */
+export interface Changer {
+  /** It changes no key that it only reads, so those need not be kept. */
+  readonly onlyReads: boolean;
+  /** What it may copy of each large value that it finds, unless it calls `Database.willChange`. */
+  readonly copiedBytesPerKey: number;
+  /** The savepoint has grown, before a change. It may throw BudgetError. */
+  checkKept(): void;
+}
+
+/** The keys of one database when the savepoint first met them. */
+interface SavedStore {
+  readonly keys: KeyStore;
+  /** Keys with a higher sequence were created since. */
+  readonly lastSequence: number;
+  /** The sequences of keys that are kept although they may be unchanged. */
+  unchanged: Set<number> | null;
+}
+
+/** What a deferred action takes beside the texts that it holds, and what a deferred removal takes. */
+export const deferredBytes = 128;
+const removalBytes = 24;
+
+/** From `Keyspace.beginSavepoint`; it ends with `release` or `rollBack`. All take time by what has changed. */
+export class Savepoint {
+  readonly sizes: KeptSizes = new KeptSizes();
+  /** Null between the commands of the operation. */
+  changer: Changer | null = null;
+  /** What it holds beside keys, as far as all replicas hold the same. */
+  heldBytes = 0;
+  lastDeferred: Action | null = null;
+  /** Called first when it ends. */
+  ended: Action | null = null;
+  readonly #timeline: Timeline;
+  /** Keys with a higher version have changed since. */
+  readonly #revision: number;
+  readonly #hadOpenCollections: boolean;
+  readonly #stores: SavedStore[] = [];
+  /** The key that was kept last. Most keys change before the next is found, and so need no place in `SavedStore.unchanged`. */
+  #lastStore: SavedStore | null = null;
+  #lastRow = 0;
+  #lastSequence = 0;
+  /** Actions; and for each removed key the hash of its name, and its version. */
+  #deferred: (Action | number)[] | null = null;
+  #undone: Action[] | null = null;
+  #flushed: Set<KeyStore> | null = null;
+
+  constructor(timeline: Timeline) {
+    this.#timeline = timeline;
+    this.#revision = timeline.revision;
+    this.#hadOpenCollections = timeline.openCollections.count > 0;
+  }
+
+  // ── Keys. `lastSequence` is that of their database. ─────────────────────────────────────────────────────────────
+
+  /** To be called before a key is created. */
+  creates(keys: KeyStore, lastSequence: number): void {
+    this.#storeOf(keys, lastSequence);
+  }
+
+  /** To be called before anything about `entry` changes but its time of access. With `isRemoved`, the key is deleted next. */
+  keep(keys: KeyStore, lastSequence: number, entry: KeyEntry, isRemoved: boolean): void {
+    if (entry.version > this.#revision) return;
+    const store = this.#storeOf(keys, lastSequence);
+    if (this.#isKept(store, entry)) return;
+    const last = this.#lastStore;
+    if (last !== null && last.keys.rows.versionOf(this.#lastRow) <= this.#revision)
+      (last.unchanged ??= new Set()).add(this.#lastSequence);
+    this.#lastStore = isRemoved ? null : store;
+    this.#lastRow = entry.row;
+    this.#lastSequence = entry.sequence;
+    this.sizes.add(keys, entry, isRemoved);
+    const isStale = this.#hadOpenCollections && keys.records.isOpen(entry.row);
+    this.#timeline.oldKeys.add(keys, entry, isStale, isRemoved);
+  }
+
+  /** A command has found a key that is kept, and may change it. Throws as `Changer.checkKept`. */
+  found(keys: KeyStore, entry: KeyEntry): void {
+    const { changer, sizes } = this;
+    if (changer === null) return;
+    if (sizes.isLarge(keys, entry)) sizes.copies(keys, entry, changer.copiedBytesPerKey);
+    changer.checkKept();
+  }
+
+  /** To be called after a value was changed in place. */
+  changed(keys: KeyStore, lastSequence: number, entry: KeyEntry): void {
+    const isOwed = entry.version <= this.#revision && !this.#isKept(this.#storeOf(keys, lastSequence), entry);
+    assert(!isOwed, "a key that was kept before it changed");
+    this.sizes.changed(keys, entry);
+  }
+
+  /** `keys` are about to be flushed, and `next` takes their place. Returns whether they are needed for a rollback. */
+  flushes(keys: KeyStore, next: KeyStore): boolean {
+    const flushed = (this.#flushed ??= new Set());
+    flushed.add(next);
+    if (!flushed.delete(keys)) return true;
+    const at = this.#stores.findIndex((store) => store.keys === keys);
+    if (at >= 0) this.#stores.splice(at, 1);
+    return false;
+  }
+
+  // ── Other changes ───────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** `action` runs at the release, after those that were deferred before it. */
+  defer(action: Action): void {
+    (this.#deferred ??= []).push((this.lastDeferred = action));
+  }
+
+  /** As `defer`, for `RemovedKeys.add`. */
+  deferRemoval(dbIndex: number, key: ByteString, version: number): void {
+    (this.#deferred ??= []).push(hashOfName(dbIndex, key), version);
+    this.heldBytes += removalBytes;
+  }
+
+  /** `action` runs at a rollback, after the keys are restored, and before those that were registered earlier. */
+  onRollback(action: Action): void {
+    (this.#undone ??= []).push(action);
+  }
+
+  /** The changes stay. */
+  release(): void {
+    const timeline = this.#timeline;
+    const deferred = this.#deferred;
+    this.#end();
+    timeline.oldKeys.clear();
+    for (let at = 0; deferred !== null && at < deferred.length; at++) {
+      const each = deferred[at]!;
+      if (typeof each === "number") timeline.removedKeys?.addHash(each, deferred[++at] as number);
+      else each();
+    }
+  }
+
+  /** Announces no change. */
+  rollBack(): void {
+    const { newAccessMs, oldKeys } = this.#timeline;
+    this.#end();
+    for (const { keys, lastSequence } of this.#stores) keys.removeAfter(lastSequence);
+    oldKeys.restore(newAccessMs);
+    oldKeys.clear();
+    for (const action of this.#undone?.toReversed() ?? []) action();
+  }
+
+  #end(): void {
+    this.#timeline.savepoint = null;
+    this.ended?.();
+  }
+
+  #storeOf(keys: KeyStore, lastSequence: number): SavedStore {
+    const stores = this.#stores;
+    for (let at = 0; at < stores.length; at++) if (stores[at]!.keys === keys) return stores[at]!;
+    const store = { keys, lastSequence, unchanged: null };
+    stores.push(store);
+    return store;
+  }
+
+  #isKept(store: SavedStore, { sequence }: KeyEntry): boolean {
+    return (
+      (store === this.#lastStore && sequence === this.#lastSequence) ||
+      store.unchanged?.has(sequence) === true
+    );
+  }
+}

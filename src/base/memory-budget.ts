@@ -68,7 +68,7 @@ export class MemoryBudget {
   #creditBytes = 0;
   #recordedBytes = 0;
   #nextCollectionMs = -Infinity;
-  readonly #reliefs = new Set<() => void>();
+  readonly #reliefs = new Set<(expectedBytes: number) => void>();
   /** Infinity while it runs. */
   #nextReliefMs = -Infinity;
   /** The least `usedReserveShare` since the last collection. */
@@ -93,7 +93,7 @@ export class MemoryBudget {
   /** As `take`, for memory that will be allocated in any case. */
   expect(bytes: number): void {
     if (bytes < recordedBytesMin) this.record(bytes);
-    else this.take(bytes);
+    else if (!this.take(bytes)) this.#relieve(bytes);
   }
 
   /** For memory that has been allocated already. */
@@ -110,8 +110,11 @@ export class MemoryBudget {
     return this.spareBytes < this.marginBytes * shortShare;
   }
 
-  /** `relieve` is called while the memory `isShort` and more is wanted, which may be within any command. The result ends that. */
-  onShortage(relieve: () => void): () => void {
+  /**
+   * `relieve` is called while the memory `isShort` and more is wanted, which may be within any command. It is also called with the size of
+   * an `expect` that does not fit; otherwise that size is 0. The result ends the calls.
+   */
+  onShortage(relieve: (expectedBytes: number) => void): () => void {
     this.#reliefs.add(relieve);
     return () => void this.#reliefs.delete(relieve);
   }
@@ -123,9 +126,14 @@ export class MemoryBudget {
 
   /** How much of the reserve is in use, as of the last `measure`: up to 0 if none, 1 if all. */
   get usedReserveShare(): number {
+    return this.usedReserveShareAfter(0);
+  }
+
+  /** The same, once `bytes` more have been allocated. */
+  usedReserveShareAfter(bytes: number): number {
     return this.availableBytes === Infinity
       ? -Infinity
-      : -this.spareBytes / (this.marginBytes * reserveShare);
+      : (bytes - this.spareBytes) / (this.marginBytes * reserveShare);
   }
 
   /** A process that is out of file descriptors keeps its last figures. */
@@ -171,18 +179,19 @@ export class MemoryBudget {
     this.measure();
     const mayHelp = bytes > this.spareBytes && bytes < this.spareBytes + this.processBytes;
     if (mayHelp && this.#mayCollect) this.collectGarbage(true);
-    if (this.isShort) this.#relieve();
+    if (this.isShort) this.#relieve(0);
     if (bytes > this.spareBytes) return false;
     this.#creditBytes = Math.min(this.#creditBytes, (this.spareBytes - bytes) / 4);
     return true;
   }
 
-  #relieve(): void {
+  #relieve(expectedBytes: number): void {
     const { clock } = this.#options;
-    const isDue = this.usedReserveShare > urgentShare || clock.monotonicMs() >= this.#nextReliefMs;
+    const isUrgent = expectedBytes > 0 || this.usedReserveShare > urgentShare;
+    const isDue = isUrgent || clock.monotonicMs() >= this.#nextReliefMs;
     if (!isDue || this.#nextReliefMs === Infinity) return;
     this.#nextReliefMs = Infinity;
-    for (const relieve of this.#reliefs) relieve();
+    for (const relieve of this.#reliefs) relieve(expectedBytes);
     this.#nextReliefMs = clock.monotonicMs() + reliefIntervalMs;
   }
 

@@ -1,6 +1,7 @@
 // The source's side of a stepwise slot migration, which is used for large slots: makes the pieces (shard-entries/staged-pieces.ts),
 // each in bounded time. A large key is copied once, in chunks, and then followed by its journal. All of this is the leader's alone:
-// another leader continues from the target's progress, and copies again the large keys that change after that.
+// another leader continues from the target's progress, and copies again the large keys that change after that. So does a leader that has
+// no memory for the old pages of the key that it is sending, or for the journals.
 
 import { byteStringOf } from "../base/byte-strings.ts";
 import { rulesAt } from "../base/level-rules.ts";
@@ -10,6 +11,7 @@ import { SlotWalk } from "../engine/slots/slot-keys.ts";
 import { recordPieceGarbage, type SectionKind } from "../shard-entries/staged-pieces.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
+import { holdForks } from "../keyspace/snapshots/fork-holders.ts";
 import type { Change } from "../shard-state/change-record.ts";
 import type { IncomingStatus, OutgoingMigration } from "../shard-state/migration.ts";
 import type { Work } from "../shard-state/next-step.ts";
@@ -74,7 +76,11 @@ interface Item extends Omit<Change, "revision"> {
 /** A large key whose chunks are being sent. */
 interface Transfer extends KeyCopy {
   readonly after: Progress;
+  /** Whether the key is no longer as it was copied. */
+  readonly hasChanged: () => boolean;
   count: number;
+  /** Its fork was released for lack of memory, so it has no further chunks. */
+  isGivenUp: boolean;
 }
 
 /** Watches the keyspace until `close`. Pass each answer of the target to `receive` before any other call. */
@@ -87,6 +93,8 @@ export class StepwiseCopy {
   readonly #copies = new Map<string, number>();
   #walk: SlotWalk;
   #transfer: Transfer | null = null;
+  /** Null while there is neither a transfer nor a journal that could give way. */
+  #endHold: (() => void) | null = null;
   /** After the pieces that were made so far. */
   #progress: Progress;
   /** The target's last answer. */
@@ -99,6 +107,7 @@ export class StepwiseCopy {
   /** The texts of the piece that is being built. */
   #texts: string[] = [];
   #bytes = 0;
+  #isMakingPiece = false;
 
   constructor(keyspace: Keyspace, outgoing: OutgoingMigration, limits: MigrationLimits) {
     this.#keyspace = keyspace;
@@ -111,6 +120,7 @@ export class StepwiseCopy {
   }
 
   close(): void {
+    this.#endHold?.();
     this.#endTransfer();
     this.#watcher.endJournals();
     const { watchers } = this.#keyspace;
@@ -124,6 +134,7 @@ export class StepwiseCopy {
 
   /** Takes the target's answer. */
   receive({ pieceCount, progress }: IncomingStatus): void {
+    this.#dropTransferIfGivenUp();
     if (pieceCount <= this.#targetStatus.pieceCount) return;
     const isOwn = pieceCount === this.#targetStatus.pieceCount + 1 && progress === this.#pending?.[0];
     this.#targetStatus = { pieceCount, progress };
@@ -156,7 +167,10 @@ export class StepwiseCopy {
    * pass over the keys gets up to `factor` times the usual size.
    */
   nextPiece(factor: number = 1): readonly string[] | null {
+    this.#dropTransferIfGivenUp();
+    this.#isMakingPiece = true;
     this.#pending ??= this.#makePiece(factor);
+    this.#isMakingPiece = false;
     return this.#pending === null ? null : [String(this.#targetStatus.pieceCount)].concat(this.#pending);
   }
 
@@ -242,7 +256,7 @@ export class StepwiseCopy {
       const name = `${dbIndex}:${entry.key}`;
       this.#copies.set(name, (this.#copies.get(name) ?? 0) + 1);
       this.#watcher.beginJournal(dbIndex, entry);
-      this.#transfer = { ...copyOfKey(dbIndex, entry), after, count: 0 };
+      this.#beginTransfer(dbIndex, entry, after);
       return false;
     }
     const { bytes } = journal;
@@ -250,6 +264,36 @@ export class StepwiseCopy {
     if (texts !== null) this.#addSection("replay", texts);
     this.#bytes += bytes - journal.bytes;
     return journal.bytes === 0;
+  }
+
+  #beginTransfer(dbIndex: number, entry: KeyEntry, after: Progress): void {
+    const { key, version } = entry;
+    const hasChanged = (): boolean => this.#keyspace.db(dbIndex).peekStored(key, true)?.version !== version;
+    this.#transfer = { ...copyOfKey(dbIndex, entry), after, hasChanged, count: 0, isGivenUp: false };
+    this.#endHold ??= holdForks(this.#keyspace, {
+      giveWay: () => this.#giveWay(),
+      isRunning: () => this.#isMakingPiece,
+      ownBytes: () => this.#watcher.journalBytes,
+    });
+  }
+
+  #giveWay(): void {
+    this.#endHold = null;
+    this.#watcher.endJournals();
+    if (this.#transfer === null) return;
+    this.#transfer.isGivenUp = true;
+    this.#transfer.release();
+  }
+
+  /**
+   * A key that has changed is among the changes, so it is passed over for now, and its attempts count towards `copiesMax`. That cannot be
+   * decided in `#giveWay`, whose command may yet be rolled back.
+   */
+  #dropTransferIfGivenUp(): void {
+    const transfer = this.#transfer;
+    if (transfer?.isGivenUp !== true) return;
+    if (transfer.hasChanged()) this.#progress = transfer.after;
+    this.#transfer = null;
   }
 
   #addChunks(transfer: Transfer): void {

@@ -4,6 +4,7 @@
 import type { LineLogger } from "../base/line-logger.ts";
 import { limitGarbage } from "../base/command-garbage.ts";
 import { checkWithinCommands } from "../server/metrics/young-garbage.ts";
+import { reportCopiesTo } from "../values/pages/before-copy.ts";
 import { MemoryBudget } from "../base/memory-budget.ts";
 import { messageOf } from "../base/message-of.ts";
 import { randomHex } from "../base/random.ts";
@@ -132,6 +133,7 @@ export class ServerProcess {
       isOn: config.watch("oom-protection"),
     });
     checkWithinCommands(this.#memoryBudget);
+    reportCopiesTo(this.#memoryBudget);
     this.#pidFile = new PidFile(pidFilePath(config, listening !== null), this.logger);
     this.supervision = new Supervision({
       supervisor,

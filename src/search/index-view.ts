@@ -44,7 +44,7 @@ export class IndexView {
     const { contents, dbIndex, name, usedDialects } = index;
     const { keys } = contents;
     this.contents = contents;
-    this.stored = new StoredDocuments(keyspace.db(dbIndex), contents.schema);
+    this.stored = new StoredDocuments(keyspace, dbIndex, contents.schema);
     this.#releaseContents = contents.generations.retain();
     this.synonyms = synonymsOf(keyspace.definitions, name);
     this.dictionaries = new Map(keyspace.definitions.entries("dictionary"));

@@ -1,8 +1,10 @@
 // The documents of an index by key, as they were when a query began. It needs nothing of the index's contents, so a cursor can keep it.
 
 import type { Budget } from "../base/budget.ts";
-import type { Database } from "../keyspace/database.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
+import type { Keyspace } from "../keyspace/keyspace.ts";
+import { holdForks } from "../keyspace/snapshots/fork-holders.ts";
+import { forkLosses } from "../keyspace/snapshots/fork-losses.ts";
 import type { KeysFork } from "../keyspace/snapshots/keys-fork.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
 import { JsonValue } from "../values/json/json-value.ts";
@@ -22,24 +24,24 @@ const keptBytesMax = 256 * 1024 * 1024;
 export class StoredDocuments {
   readonly schema: Schema;
   readonly #fork: KeysFork;
-  /** Why the values can no longer be read; null while they can. */
+  readonly #endHold: () => void;
+  /** The error reply once the values can no longer be read; null while they can. */
   #loss: string | null = null;
   #holderCount = 1;
 
-  constructor(database: Database, schema: Schema) {
+  constructor(keyspace: Keyspace, dbIndex: number, schema: Schema) {
     this.schema = schema;
-    this.#fork = database.fork();
+    this.#fork = keyspace.db(dbIndex).fork();
     this.#fork.isWanted = (entry) => coversKey(schema, entry.key) && this.#canKeep(entry);
+    this.#endHold = holdForks(keyspace, { giveWay: () => this.#release(forkLosses.memory) });
   }
 
   /** `key` was a document of the index. The result is valid until the next pause. Throws SearchError. */
   load(key: string, budget: Budget): Document {
-    if (!this.#fork.isReadable) this.#loss ??= "the node has loaded a snapshot";
+    if (!this.#fork.isReadable) this.#loss ??= forkLosses.snapshot;
     const value = this.#loss === null ? this.#fork.get(key) : undefined;
     if (!(value instanceof HashValue || value instanceof JsonValue))
-      throw new SearchError(
-        `TRYAGAIN the query cannot be completed on the data that it began with: ${this.#loss ?? "a key has changed"}`,
-      );
+      throw new SearchError(this.#loss ?? forkLosses.changed);
     budget.spend(stepsPerLoad + (dataBytesOf(value) >>> 4));
     return new Document(value, budget);
   }
@@ -51,14 +53,18 @@ export class StoredDocuments {
   }
 
   close(): void {
-    if (--this.#holderCount === 0) this.#fork.release();
+    if (--this.#holderCount === 0) this.#release(forkLosses.changed);
   }
 
   #canKeep({ recordBytes, type }: KeyEntry): boolean {
-    if (type === "rejson-rl" && recordBytes > copiedBytesMax)
-      this.#loss = "a very large document has changed";
-    else if (this.#fork.keptBytes > keptBytesMax) this.#loss = "too many documents have changed";
-    if (this.#loss !== null) this.#fork.release();
+    if (type === "rejson-rl" && recordBytes > copiedBytesMax) this.#release(forkLosses.largeDocument);
+    else if (this.#fork.keptBytes > keptBytesMax) this.#release(forkLosses.manyDocuments);
     return this.#loss === null;
+  }
+
+  #release(loss: string): void {
+    this.#loss ??= loss;
+    this.#endHold();
+    this.#fork.release();
   }
 }

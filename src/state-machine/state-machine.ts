@@ -15,6 +15,7 @@ import { databaseCount } from "../keyspace/database-count.ts";
 import type { Definitions } from "../keyspace/definitions.ts";
 import { lookAheadMax } from "../keyspace/table/key-table.ts";
 import { type DatabaseKey, Keyspace } from "../keyspace/keyspace.ts";
+import { limitForks } from "../keyspace/snapshots/fork-holders.ts";
 import { abandonedStaging } from "../keyspace/staging-upkeep.ts";
 import { argsForTheRest } from "../keyspace/waiters.ts";
 import {
@@ -344,6 +345,7 @@ export class StateMachine {
   }
 
   #newExecution(): Execution {
+    limitForks(this.#keyspace, this.#events.memoryBudget);
     const execution = new Execution(this.#keyspace, this.#commands, this.#events);
     execution.effects.consumers.push(new StreamConsumer(this.#keyspace));
     execution.lostKeys.leftOut = ({ args, dbIndex }, keys, hasScript) => {

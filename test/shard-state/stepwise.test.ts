@@ -10,7 +10,10 @@ import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/
 import { isString } from "../../src/values/value.ts";
 import { MigrationDriver } from "../../src/coordination/migration-driver.ts";
 import { defaultMigrationLimits, type MigrationLimits } from "../../src/coordination/stepwise-copy.ts";
+import { announceCopy } from "../../src/values/pages/before-copy.ts";
 import { ListValue } from "../../src/values/list/list-value.ts";
+import { limitForks } from "../../src/keyspace/snapshots/fork-holders.ts";
+import { adjustableMemory } from "../support/adjustable-memory.ts";
 import { tinyMigrationLimits } from "../support/migration-limits.ts";
 import { addMemoryTier } from "../support/memory-tier.ts";
 import { strayPageCount } from "../support/page-audit.ts";
@@ -157,6 +160,24 @@ test.each(seeds)("busy collections are copied once and then followed by their ch
 });
 
 test.each(seeds)(
+  "a migration that gives way in the middle of commands copies keys again, seed %d",
+  (seed) => {
+    const migration = new Migration(seed);
+    const memory = adjustableMemory();
+    limitForks(migration.source.keyspace, memory.budget);
+    migration.finish(() => {
+      memory.leave(200);
+      if (migration.random.below(4) > 0) return;
+      // The next copy of a page ends the transfer, and so does the end of an entry.
+      memory.budget.expect(400 * 2 ** 20);
+      migration.write();
+      announceCopy();
+    });
+    expect(migration.sent.filter((kind) => kind === "chunks").length).toBeGreaterThan(14);
+  },
+);
+
+test.each(seeds)(
   "a migration survives new leaders, snapshots, flushes and replaced values, seed %d",
   (seed) => {
     const migration = new Migration(seed);
@@ -201,6 +222,30 @@ test("hashes, sets and sorted sets of many chunks are copied as they were, while
     ])
       migration.run(migration.source, line);
   });
+});
+
+test.each([
+  ["has not changed is sent again at once", null, 1],
+  ["keeps changing is sent in the end", "HINCRBY Kbig fN 1", Infinity],
+])("a key whose transfer has given way and that %s", (_name, write, shortagesMax) => {
+  const migration = new Migration(5);
+  const memory = adjustableMemory();
+  limitForks(migration.source.keyspace, memory.budget);
+  migration.run(migration.source, "FLUSHALL");
+  migration.write = () => undefined;
+  migration.run(
+    migration.source,
+    `HSET Kbig ${Array.from({ length: 50_000 }, (_, at) => `f${at} 1`).join(" ")}`,
+  );
+  let shortageCount = 0;
+  migration.finish(() => {
+    if (migration.sent.length <= shortageCount || shortageCount === shortagesMax) return;
+    shortageCount = migration.sent.length;
+    memory.budget.expect(400 * 2 ** 20);
+    if (write !== null) migration.run(migration.source, write);
+    announceCopy();
+  });
+  expect(migration.sent.filter((kind) => kind === "chunks").length).toBeGreaterThan(1);
 });
 
 test("a Bloom filter of many chunks is copied while it scales, also beyond the target's maxmemory", () => {

@@ -86,8 +86,6 @@ export const seriesErrors = {
 
 /** For vlot's own limits. */
 export const seriesLimitErrors = {
-  dataReplaced:
-    "TRYAGAIN the query cannot be completed on the data that it began with: the node has loaded a snapshot",
   time: `ERR TSDB: a timestamp or bucket duration is limited to ${timeMax}. Use milliseconds or microseconds`,
   rules: `ERR TSDB: a series is limited to ${rulesMax} compaction rules`,
   buckets:

@@ -4,11 +4,13 @@ import { recordGarbage } from "../../base/command-garbage.ts";
 import type { Sliced } from "../../base/slices.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { holdForks } from "../../keyspace/snapshots/fork-holders.ts";
+import { forkLosses } from "../../keyspace/snapshots/fork-losses.ts";
 import { freeValue } from "../../values/pages/forkable.ts";
 import type { TimeSeries } from "../../values/time-series/time-series.ts";
 import { requireUnlessSmall } from "../../values/working-memory.ts";
 import { seriesIn } from "./definition.ts";
-import { refuse, seriesLimitErrors } from "./errors.ts";
+import { refuse } from "./errors.ts";
 import { type ReadSeries, seriesToRead } from "./range-query.ts";
 
 export interface QueriedSeries {
@@ -50,23 +52,34 @@ function* visitInFork(context: DataContext, { includesOpenBucket, keys, visit }:
   const unread = new Set(keys);
   const fork = db.fork();
   fork.isWanted = ({ key }) => unread.has(key);
+  let series: TimeSeries | null = null;
+  let hasGivenWay = false;
+  const release = (): void => {
+    if (series !== null && fork.isReadable) freeValue(series);
+    fork.release();
+  };
+  const endHold = holdForks(keyspace, {
+    giveWay() {
+      hasGivenWay = true;
+      release();
+    },
+  });
   try {
     for (const [at, key] of keys.entries()) {
       loadIfCold(db, key);
-      const series = (fork.get(key) as TimeSeries).fork();
+      series = (fork.get(key) as TimeSeries).fork();
       unread.delete(key);
-      try {
-        for (const _ of visit(key, { series, openBucket: () => openBuckets[at]! })) {
-          yield;
-          if (!fork.isReadable) refuse(seriesLimitErrors.dataReplaced);
-        }
-      } finally {
-        if (fork.isReadable) freeValue(series);
+      for (const _ of visit(key, { series, openBucket: () => openBuckets[at]! })) {
+        yield;
+        if (!fork.isReadable) refuse(forkLosses.snapshot);
+        if (hasGivenWay) refuse(forkLosses.memory);
       }
+      freeValue(series);
       keyspace.tier?.makeRoom();
     }
   } finally {
-    fork.release();
+    endHold();
+    release();
   }
 }
 

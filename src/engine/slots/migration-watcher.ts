@@ -72,6 +72,11 @@ export class MigrationWatcher implements ChangeSubscriber {
     this.#place = next;
   }
 
+  /** The size of all journals. O(journals). */
+  get journalBytes(): number {
+    return this.#journals.values().reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
   journalOf(dbIndex: number, key: string): KeyJournal | undefined {
     return this.#journals.size === 0 ? undefined : this.#journals.get(`${dbIndex}:${key}`);
   }

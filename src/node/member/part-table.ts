@@ -3,6 +3,7 @@
 // To add a part, give its class the methods for its events, and add a row. Build it in that row, unless other parts need it: then it is a
 // field of `ClusterMember`, and the type checker demands the row.
 
+import { announceCopy } from "../../values/pages/before-copy.ts";
 import { awaitedText } from "../../resp/witness-errors.ts";
 import { busyNotice } from "../jobs/busy-notice.ts";
 import { LostSubscribers } from "../jobs/lost-subscribers.ts";
@@ -86,6 +87,8 @@ function backgroundWork(options: PartTableOptions) {
     deletedFiles: new DeletedFiles({ ...options, failed: (error) => events.failed(error) }),
     space: member.space,
     memory: withData(member.memory),
+    // New keys copy nothing, but they too can need the memory of old values.
+    forkHolders: { applied: announceCopy },
     limits: withData(member.limits),
     sharding: withData(member.sharding),
     indexing: withData(member.indexing),

@@ -1,17 +1,17 @@
 // Writes the state of a running node to a file, in steps between its other work. Commands continue meanwhile, and the file has the state at
 // its start. A million keys take 0.3 s of CPU time, plus memory for the keys and pages that change meanwhile.
 //
-// No allowance covers that memory, as the replicas write their snapshots at different times. So a node that runs out of it gives up the file.
+// A node that runs out of that memory gives up the file (keyspace/snapshots/fork-holders.ts).
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { holdForks } from "../../keyspace/snapshots/fork-holders.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
-import { beforeNextCopy, cancelBeforeNextCopy } from "../../values/pages/before-copy.ts";
 import { pageGrowth } from "../../values/pages/page.ts";
 import { CorruptValueError } from "../../base/corrupt-value.ts";
 
@@ -48,14 +48,6 @@ const stepMsMax = 6;
 /** While the old values that are kept for the snapshot take more than this, and than this share of the data, each step takes its full time. */
 const keptBytesMin = 4 * 1024 * 1024;
 const keptShare = 0.05;
-/**
- * A file is given up shortly before the memory reserve is used, because clients are closed then. These are shares of the reserve: what is
- * still left before it at that point, and by how much the process has grown at least since the start of the file.
- */
-const leftShare = 1 / 4;
-const grownShareMin = 1 / 4;
-/** To give up a file for which less was copied would not help. */
-const copiedBytesMin = 2 * 1024 * 1024;
 
 /** Like the other shortages of the system, it may be over at the next attempt. */
 class CopiesTooLargeError extends DiskError {
@@ -73,9 +65,7 @@ export class LiveSnapshot {
   readonly #chunks: Generator<Uint8Array, void, undefined>;
   readonly #writer: ChunkFile;
   readonly #pageGrowthBytes = pageGrowth.bytes;
-  readonly #copiedBytes = pageGrowth.copiedBytes;
-  readonly #reserveShareMax: number;
-  readonly #stopWatchingMemory: () => void;
+  readonly #endHold: () => void;
   #first: Uint8Array | null;
   #timer: Timer | null = null;
   #dueMs = 0;
@@ -89,9 +79,10 @@ export class LiveSnapshot {
     this.#writer = options.file;
     this.#chunks = options.chunks;
     this.#first = this.#chunks.next().value ?? null;
-    this.#reserveShareMax = Math.max(-leftShare, options.memoryBudget.usedReserveShare + grownShareMin);
-    const stop = options.memoryBudget.onShortage(() => beforeNextCopy(this.#giveUpIfShort));
-    this.#stopWatchingMemory = (): void => (stop(), cancelBeforeNextCopy(this.#giveUpIfShort));
+    this.#endHold = holdForks(options.keyspace, {
+      giveWay: () => this.#giveUp(),
+      isRunning: () => this.#isStepping,
+    });
     this.#rest();
   }
 
@@ -99,30 +90,18 @@ export class LiveSnapshot {
   cancel(): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#stopWatchingMemory();
+    this.#endHold();
     this.#timer?.cancel();
     this.#chunks.return();
     this.#writer.close();
   }
 
-  get #lacksMemory(): boolean {
-    const { keyspace, memoryBudget } = this.#options;
-    const copiedBytes = keyspace.keptBytes + pageGrowth.copiedBytes - this.#copiedBytes;
-    return memoryBudget.usedReserveShare > this.#reserveShareMax && copiedBytes >= copiedBytesMin;
-  }
-
-  /** It runs within a command, so it only frees memory, and the rest follows later. */
-  readonly #giveUpIfShort = (): void => {
-    const { clock, keyspace, memoryBudget } = this.#options;
-    if (this.#isStepping || !this.#lacksMemory) return;
-    if (memoryBudget.collectIfGrown() && !this.#lacksMemory) return;
+  #giveUp(): void {
     this.#isGivenUp = true;
-    this.#stopWatchingMemory();
     this.#timer?.cancel();
-    this.#timer = clock.after(0, () => this.#end(new CopiesTooLargeError()));
-    keyspace.freeKeptAtOnce(() => this.#chunks.return());
-    memoryBudget.collectGarbage(true);
-  };
+    this.#timer = this.#options.clock.after(0, () => this.#end(new CopiesTooLargeError()));
+    this.#chunks.return();
+  }
 
   readonly #step = (): void => {
     this.#isStepping = true;
@@ -172,7 +151,7 @@ export class LiveSnapshot {
   };
 
   #finish(): void {
-    this.#stopWatchingMemory();
+    this.#endHold();
     const size = this.#writer.end();
     this.#sync(() => this.#end(size));
   }

@@ -11,7 +11,9 @@ import {
   type PartSteps,
   type PartWriter,
 } from "../collections/collection.ts";
+import { announceCopyOf } from "../pages/before-copy.ts";
 import { noParts, type SharedPart } from "../pages/forkable.ts";
+import { pageGrowth } from "../pages/page.ts";
 import { requireUnlessSmall } from "../working-memory.ts";
 import { decodeCbor, encodeCbor } from "./cbor.ts";
 import { formatJson, formatStored, jsonPieces } from "./format.ts";
@@ -24,6 +26,9 @@ import { Size, valueBytes } from "./sizes.ts";
 export const packedBytesMax = 8 * 1024;
 /** The value itself and its text's head. */
 const documentBytes = 80;
+/** The copy of an array or object, with its place in the set of copies; and of a member, with the lists that a Map is made from. */
+const copyBytes = 128;
+const copiedMemberBytes = 128;
 
 const cborBuffer = Buffer.allocUnsafeSlow(2 * packedBytesMax);
 
@@ -132,6 +137,11 @@ export class JsonValue implements Collection, Packable {
   /** `json`, a part of the tree, if it may be changed. Otherwise a copy with the same children, which is to take its place. */
   owned(json: Json): Json {
     if (!isContainer(json) || !this.isShared || this.#copies?.has(json) === true) return json;
+    const bytes =
+      copyBytes + (Array.isArray(json) ? json.length * valueBytes : json.size * copiedMemberBytes);
+    announceCopyOf(bytes);
+    if (!this.isShared) return json;
+    pageGrowth.copiedBytes += bytes;
     const copy = Array.isArray(json) ? json.slice() : new JsonObject(json.members().slice());
     (this.#copies ??= new WeakSet()).add(copy);
     return copy;

@@ -23,7 +23,7 @@ export const searchErrors = {
   notCurrent: (name: string, progress: number): string =>
     `TRYAGAIN the index ${shortened(name, 128)} is still being built or updated (${Math.floor(100 * progress)}% of the keys scanned): see FT.INFO`,
   suspended: (name: string, cause: string): string =>
-    `ERR the index ${shortened(name, 128)} is suspended on a node: ${cause}. vlot doctor names the node: drop an index, or raise search-max-memory there`,
+    `ERR the index ${shortened(name, 128)} is suspended on a node: ${cause}. vlot doctor names the node: drop an index, or give it more memory and check its search-max-memory`,
   inShardedTransaction:
     "ERR in a sharded cluster, search commands cannot be part of a transaction: send the command by itself",
   shardsChange: "TRYAGAIN The command was not executed: the cluster has just become one of several shards",

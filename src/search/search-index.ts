@@ -138,6 +138,11 @@ export class SearchIndex {
     return this.isBuilding ? Math.min(0.99, this.#scannedCount / Math.max(1, this.#database.size)) : 1;
   }
 
+  /** Of its database. */
+  get keyCount(): number {
+    return this.#database.size;
+  }
+
   get changedCount(): number {
     return this.#changed.size + Number(this.#update !== null);
   }
@@ -244,7 +249,7 @@ export class SearchIndex {
 
   #recordChanges(count: number): void {
     this.changeCount += count;
-    if (count > 0 || this.#update !== null) this.bytes = this.contents.bytes;
+    if (this.suspension === null && (count > 0 || this.#update !== null)) this.bytes = this.contents.bytes;
   }
 
   /** One slice of one key. False if the key needs more, or if it has only passed some keys that need no work. */

@@ -6,6 +6,7 @@ import { CommandTable } from "../../src/engine/table.ts";
 import { transactionArgs } from "../../src/engine/transactions/codec.ts";
 import { Indexing } from "../../src/node/search/indexing.ts";
 import { NodeState } from "./node-state.ts";
+import { unlimitedMemory } from "../../src/base/memory-budget.ts";
 import { Config } from "../../src/config/config.ts";
 
 const commands = new CommandTable(allCommands);
@@ -27,6 +28,7 @@ function slowNode() {
     commands,
     config: new Config(),
     keyspace: () => state.keyspace,
+    memoryBudget: unlimitedMemory,
     offerHeld: () => offers.count++,
   });
   const requester = { pendingWrites: 0 };

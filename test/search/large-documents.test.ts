@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { utf8Of } from "../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
+import { unlimitedMemory } from "../../src/base/memory-budget.ts";
 import { Config } from "../../src/config/config.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { Indexing } from "../../src/node/search/indexing.ts";
@@ -35,6 +36,7 @@ function slowNode(settings = []) {
     config,
     logger: silentLogger,
     keyspace: () => state.keyspace,
+    memoryBudget: unlimitedMemory,
     offerHeld: () => runs.push("writes"),
     runWaitingQueries: () => runs.push("queries"),
   });

@@ -1,5 +1,6 @@
 // What all search commands have in common: their facts, their errors, and the lookup of an index.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import { documentsLevel } from "../../base/version.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { indexesOf } from "../../search/indexes.ts";
@@ -100,6 +101,10 @@ export function catchUp(context: DataContext, index: SearchIndex, durationMs: nu
   const limitMs = Math.min(durationMs, index.isBuilding ? buildingMsMax : Infinity) - index.unfinishedMs;
   if (limitMs <= 0 || index.awaitsContents || index.bytes > indexes.limitBytes) return;
   const untilMs = monotonicMs() + limitMs;
-  do index.advance(monotonicMs, Math.min(untilMs, monotonicMs() + uncheckedMs));
-  while (index.hasKeysToIndex && monotonicMs() < untilMs && indexes.bytes <= indexes.limitBytes);
+  do {
+    const { bytes } = index;
+    index.advance(monotonicMs, Math.min(untilMs, monotonicMs() + uncheckedMs));
+    // This has the memory checked, which may suspend the index.
+    recordGarbage(Math.max(0, index.bytes - bytes));
+  } while (index.hasKeysToIndex && monotonicMs() < untilMs && indexes.bytes <= indexes.limitBytes);
 }

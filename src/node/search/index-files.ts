@@ -5,6 +5,7 @@
 // since, and is not used.
 
 import type { Clock, Timer } from "../../base/clock.ts";
+import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Logger } from "../../base/logger.ts";
 import { type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { IndexContents } from "../../search/index-contents.ts";
@@ -23,6 +24,7 @@ export interface IndexFilesOptions {
   readonly clock: Clock;
   readonly disk: Disk;
   readonly logger: Logger;
+  readonly memoryBudget: MemoryBudget;
   readonly files: Pick<NodeFiles, "identity" | "indexesPath" | "log">;
   readonly member: {
     readonly isLoading: boolean;
@@ -58,6 +60,8 @@ const usualPace: IndexFilePace = {
   quietIntervalMs: 10_000,
   busyIntervalMs: 60_000,
 };
+
+const noMemory = "there is no memory for it";
 
 /** One for each member. */
 export class IndexFiles {
@@ -111,6 +115,17 @@ export class IndexFiles {
   /** To be called when an index has done work. */
   changed(): void {
     if (!this.#isStopped) this.#timer ??= this.#options.clock.after(this.#pace.checkMs, this.#check);
+  }
+
+  /** To be called when memory is short. Drops the contents that are being read, or wait for the replay of the log. */
+  giveWay(): void {
+    const { memoryBudget } = this.#options;
+    if (this.#claimed.size === 0) return;
+    if (memoryBudget.collectIfGrown() && !memoryBudget.isShort) return;
+    this.#task?.cancel();
+    this.#task = null;
+    for (const name of this.#claimed.keys()) this.#discard(name, noMemory);
+    memoryBudget.collectGarbage(true);
   }
 
   #follow(all: readonly SearchIndex[], isLoading: boolean): void {
@@ -177,6 +192,7 @@ export class IndexFiles {
         );
         if (waitingBytes + sizeBytes > this.#freeBytes())
           throw new IndexFileError("it exceeds the memory limit of indexes");
+        if (!this.#options.memoryBudget.take(sizeBytes)) throw new IndexFileError(noMemory);
         heads.push(head);
       };
       try {

@@ -1,6 +1,6 @@
 // Keeps search indexes from killing their node. Near a limit, a leader refuses writes that add to them. Above it, indexes are suspended:
 // they free their memory, and queries go to other nodes or fail with an error that says why. The limit is `search-max-memory`, or what the
-// machine has left; it is lowered after two consecutive crashes during a build.
+// machine has left; it is lowered after two consecutive crashes during a build. index-shortage.ts suspends indexes by measured memory.
 //
 // The memory of a suspended index returns to the system only later, so a process whose other indexes grow into it can die again. Under the
 // lowered limit, large indexes are therefore built one at a time, and the first that does not fit is suspended with those that wait.
@@ -24,11 +24,14 @@ export interface IndexMemoryOptions {
   readonly indexMarker?: Pick<IndexMarkerFile, "read" | "remove" | "write"> | undefined;
 }
 
+/** The cause of the suspensions by index-shortage.ts. */
+export const lackOfMemory = "its machine or cgroup has no memory left for it";
+
 const megabyte = 1024 * 1024;
 /** What a node needs beside its data and indexes. */
 const processBytes = 128 * megabyte;
 /** Smaller indexes are never the cause of a lack of memory. */
-const harmlessBytes = 16 * megabyte;
+export const harmlessBytes: number = 16 * megabyte;
 /** Of the limit. The rest is for writes that are under way or in scripts, and for the graphs of vectors that are stored already. */
 const refusedShare = 0.8;
 /** A small index doubles its memory, and a larger one grows by up to so much at once. */
@@ -144,9 +147,7 @@ export class IndexMemory {
     this.#reported.add(index);
     this.#options.logger.warning(
       `Suspended the search index "${escapedBytes(describedName(index.name), 128)}": ${index.suspension}. ` +
-        (index.corruptKey === null
-          ? "It is built again when another index is dropped, when search-max-memory changes, and after a restart."
-          : "It is built again when that key changes."),
+        `It is built again ${resumptionOf(index)}.`,
     );
   }
 
@@ -157,6 +158,12 @@ export class IndexMemory {
       indexMarker?.remove();
     } else if (indexBytes > harmlessBytes) indexMarker?.write({ indexBytes, deathCount: this.#deathCount });
   }
+}
+
+function resumptionOf({ corruptKey, suspension }: SearchIndex): string {
+  if (corruptKey !== null) return "when that key changes";
+  if (suspension === lackOfMemory) return "when more memory is free";
+  return "when another index is dropped, when search-max-memory changes, and after a restart";
 }
 
 /** Whether the index cannot answer queries yet, or its vectors only slowly. */
@@ -170,7 +177,7 @@ function usedBytesOf({ bytes, contents: { keys } }: SearchIndex): number {
 }
 
 /** The largest of those that are being built or are taking a large document, since complete ones are in use; or else the largest of all. */
-function toSuspend(all: readonly SearchIndex[]): SearchIndex | undefined {
+export function toSuspend(all: readonly SearchIndex[]): SearchIndex | undefined {
   const active = all.filter(({ contents, suspension }) => suspension === null && contents.keys.idLimit > 1);
   const building = active.filter(({ isBuilding, unfinishedKey }) => isBuilding || unfinishedKey !== null);
   return (building.length > 0 ? building : active).toSorted((one, other) => one.bytes - other.bytes).at(-1);

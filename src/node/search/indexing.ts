@@ -18,12 +18,13 @@ import { type Indexes, indexesOf } from "../../search/indexes.ts";
 import { indexingBacklogMsMax } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { IndexMemory, type IndexMemoryOptions, isBeingBuilt } from "./index-memory.ts";
+import { IndexShortage, type IndexShortageOptions } from "./index-shortage.ts";
 import type { Request, Requester } from "../../engine/requests/request.ts";
 import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import type { IndexFiles } from "./index-files.ts";
 import type { TemporaryIndexes } from "./temporary-indexes.ts";
 
-export interface IndexingOptions extends IndexMemoryOptions {
+export interface IndexingOptions extends IndexMemoryOptions, IndexShortageOptions {
   readonly clock: Clock;
   readonly commands: CommandTable;
   /** The current keyspace. */
@@ -33,7 +34,7 @@ export interface IndexingOptions extends IndexMemoryOptions {
   /** Runs the queries that have waited for their index. */
   readonly runWaitingQueries?: () => void;
   /** Left out where nothing is kept across restarts. */
-  readonly indexFiles?: Pick<IndexFiles, "changed" | "hasFiles" | "tick" | "stop">;
+  readonly indexFiles?: Pick<IndexFiles, "changed" | "giveWay" | "hasFiles" | "tick" | "stop">;
   readonly temporaryIndexes?: Pick<TemporaryIndexes, "follow" | "stop">;
   /** Is told when `isIncomplete` changes. */
   readonly completenessChanged?: (isIncomplete: boolean) => void;
@@ -61,6 +62,8 @@ export class Indexing {
   isHolding = false;
   readonly #options: IndexingOptions;
   readonly #memory: IndexMemory;
+  readonly #shortage: IndexShortage;
+  readonly #stopWatchingMemory: () => void;
   readonly #heldSinceMs = new WeakMap<Requester, number>();
   #timer: Timer | null = null;
   /** Whether any index existed at the last poll. */
@@ -82,6 +85,11 @@ export class Indexing {
   constructor(options: IndexingOptions) {
     this.#options = options;
     this.#memory = new IndexMemory(options);
+    this.#shortage = new IndexShortage(options);
+    this.#stopWatchingMemory = options.memoryBudget.onShortage((expectedBytes) => {
+      options.indexFiles?.giveWay();
+      if (this.#indexes !== null) this.#shortage.relieve(this.#indexes, expectedBytes);
+    });
     for (const name of ["search-max-memory", "strict-redis-modules"] as const)
       options.config.onChange(name, () => this.tick());
   }
@@ -89,6 +97,7 @@ export class Indexing {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#stopWatchingMemory();
     this.#memory.stop();
     this.#options.indexFiles?.stop();
     this.#options.temporaryIndexes?.stop();
@@ -260,6 +269,7 @@ export class Indexing {
     const { clock, completenessChanged } = this.#options;
     const indexes = this.#currentIndexes();
     this.isActive = indexes.all.length > 0;
+    this.#shortage.resume(indexes);
     let isDue = this.#memory.followOption(indexes) || indexes.all !== this.#checked;
     let isBuilding = false;
     for (const index of indexes.working) {
@@ -285,7 +295,8 @@ export class Indexing {
       [...indexes.working].filter((index) => canWork(index) && !postponed.includes(index)),
     );
     const delayed = waiting.filter(({ isDelayed }) => isDelayed);
-    const untilMs = monotonicMs() + stepMs;
+    const startMs = monotonicMs();
+    const untilMs = startMs + stepMs;
     const takeTurns = (work: (index: SearchIndex) => void): void => {
       for (let count = 0; count < waiting.length && monotonicMs() < untilMs; count++)
         work(waiting[this.#turn++ % waiting.length]!);
@@ -293,6 +304,7 @@ export class Indexing {
     takeTurns((index) => index.advance(monotonicMs, untilMs, keysPerStepMax));
     // Graphs get the time that is left: no query waits for them.
     takeTurns((index) => index.maintainGraphs(monotonicMs, untilMs, graphChangesPerStepMax));
+    this.#shortage.worked(indexes, monotonicMs() - startMs);
     this.#memory.check(keyspace());
     this.#checked = indexes.all;
     for (const index of indexes.working) if (!hasWork(index)) indexes.working.delete(index);

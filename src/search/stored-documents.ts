@@ -31,9 +31,15 @@ export class StoredDocuments {
 
   constructor(keyspace: Keyspace, dbIndex: number, schema: Schema) {
     this.schema = schema;
-    this.#fork = keyspace.db(dbIndex).fork();
+    const database = keyspace.db(dbIndex);
+    const { dataBytes, flushCount } = database;
+    this.#fork = database.fork();
     this.#fork.isWanted = (entry) => coversKey(schema, entry.key) && this.#canKeep(entry);
-    this.#endHold = holdForks(keyspace, { giveWay: () => this.#release(forkLosses.memory) });
+    this.#endHold = holdForks(keyspace, {
+      giveWay: () => this.#release(forkLosses.memory),
+      // A flush copies nothing, but the fork keeps all keys.
+      ownBytes: () => (database.flushCount === flushCount ? 0 : dataBytes),
+    });
   }
 
   /** `key` was a document of the index. The result is valid until the next pause. Throws SearchError. */

@@ -5,7 +5,7 @@ import { Budget } from "../../src/base/budget.ts";
 import { holdForks, limitForks } from "../../src/keyspace/snapshots/fork-holders.ts";
 import { indexesOf } from "../../src/search/indexes.ts";
 import { StoredDocuments } from "../../src/search/stored-documents.ts";
-import { reportCopiesTo } from "../../src/values/pages/before-copy.ts";
+import { announceCopy, reportCopiesTo } from "../../src/values/pages/before-copy.ts";
 import { freeValue } from "../../src/values/pages/forkable.ts";
 import { pageGrowth } from "../../src/values/pages/page.ts";
 import { range } from "../commands/growth/stored.ts";
@@ -47,6 +47,23 @@ test.each([
   const read = () => stored.load("doc", new Budget()).select("f0");
   if (canRead) expect(read()).toEqual(["v".repeat(1000)]);
   else expect(read).toThrow(/^TRYAGAIN .* no memory for the old values/);
+  stored.close();
+});
+
+test("a query gives way if it keeps a database that was flushed, and not if it keeps nothing", () => {
+  const { state, memory } = nodeWith(
+    ["HSET", "doc", "n", "1", "v", "v".repeat(3 * megabyte)],
+    ["FT.CREATE", "i", "SCHEMA", "n", "NUMERIC"],
+  );
+  const stored = new StoredDocuments(state.keyspace, 0, indexesOf(state.keyspace).all[0].schema);
+  const readWithoutMemory = () => {
+    memory.leave(10);
+    announceCopy();
+    return stored.load("doc", new Budget()).select("n");
+  };
+  expect(readWithoutMemory()).toEqual(["1"]);
+  state.ask(["FLUSHALL"]);
+  expect(readWithoutMemory).toThrow(/no memory for the old values/);
   stored.close();
 });
 

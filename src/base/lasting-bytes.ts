@@ -12,6 +12,13 @@ export function newLastingBytes(sizeBytes: number): Uint8Array {
   return bytes;
 }
 
+/** The bytes of a byte string. */
+export function lastingBytesOf(text: string): Uint8Array {
+  const bytes = newLastingBytes(text.length);
+  Buffer.prototype.latin1Write.call(bytes, text, 0, text.length);
+  return bytes;
+}
+
 /** The same bytes, in memory that does not change later. */
 export function lastingCopyOf(bytes: Uint8Array): Uint8Array {
   return bytes.length >= markedBytesMin && lasting.has(bytes.buffer) ? bytes : new Uint8Array(bytes);

@@ -3,6 +3,8 @@
 
 import { byteStringOf } from "../base/byte-strings.ts";
 import type { Timer } from "../base/clock.ts";
+import { freeBytes } from "../base/free-bytes.ts";
+import { largeMessageBytesMin } from "../peer/flow/part-sender.ts";
 import { assert } from "../base/assert.ts";
 import { CallReport, type ReportedCall, reportMessage } from "../engine/call-report.ts";
 import { type CallOutcome, isTransient, noReply, outcomeOf, unsent } from "../engine/slots/call-outcome.ts";
@@ -93,7 +95,10 @@ export class ForwardedCalls {
     client.replied = (encoded, request, isFromHere) => {
       if (encoded === null) return this.#replied(open, null, unsent);
       takeReport(request, call.reported);
-      this.#replied(open, isFromHere ? request : null, outcomeOf(byteStringOf(encoded)));
+      const reply = byteStringOf(encoded);
+      // Nobody else has the bytes of a large reply, and the caller is about to make a copy of its own.
+      if (encoded.length >= largeMessageBytesMin) freeBytes(encoded);
+      this.#replied(open, isFromHere ? request : null, outcomeOf(reply));
     };
     if (call.abortAtMs !== undefined)
       open.timer = clock.after(Math.max(0, call.abortAtMs - clock.monotonicMs()), () =>

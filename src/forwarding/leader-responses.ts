@@ -12,17 +12,15 @@ import { AdoptedWait, deferredId, readWaitingCall, type WaitingCall } from "./wa
 import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.ts";
 import { decodeReport } from "./report-codec.ts";
 import type { ForwardedWork, ProxyOriginOptions } from "./proxy-origin.ts";
-import { bytesOf } from "../base/byte-strings.ts";
 import { lastingCopyOf } from "../base/lasting-bytes.ts";
-import { needsExactReply } from "../engine/interrupted-reply.ts";
-import { errorReply } from "../engine/slots/encoded-replies.ts";
-import { droppedReplyError } from "../resp/reply-guard.ts";
+import { LargeReplies, ownReplyBytesMax } from "./large-replies.ts";
 
-type Options = Pick<ProxyOriginOptions, "clock" | "hasLog" | "state" | "unheard" | "waiting">;
+type Options = Pick<ProxyOriginOptions, "clock" | "hasLog" | "memory" | "state" | "unheard" | "waiting">;
 
 export class LeaderResponses {
   /** Requests that have come back unexecuted. */
   returnedCount = 0;
+  readonly large: LargeReplies;
   readonly #options: Options;
   readonly #clients: OriginClients;
   readonly #calls: LinkCalls;
@@ -31,6 +29,7 @@ export class LeaderResponses {
     this.#options = options;
     this.#clients = clients;
     this.#calls = calls;
+    this.large = new LargeReplies({ ...options, ended: (client, response) => this.#take(client, response) });
   }
 
   /** Answers from node `from`; replies' bytes are used during the call only. */
@@ -48,7 +47,13 @@ export class LeaderResponses {
       this.adopt(client, response.requestId, readWaitingCall(response.bytes));
     else if (response.kind === "report") takeReport(client, response.requestId, response.bytes);
     else if (response.kind === "unlogged") markUnlogged(client, response.requestId);
-    else if (client.held.length === 0 && isConfirmed(client.outstanding[0]!)) this.answer(client, response);
+    else if (response.kind === "part") this.large.receive(client, response);
+    else this.#take(client, response);
+  }
+
+  /** `response` ends a request. */
+  #take(client: OriginClient, response: ProxyResponse): void {
+    if (client.held.length === 0 && isConfirmed(client.outstanding[0]!)) this.answer(client, response);
     else this.#hold(client, response);
   }
 
@@ -88,7 +93,6 @@ export class LeaderResponses {
       return this.giveUp(client);
     }
     assert(isConfirmed(oldest), "a read to be confirmed before it is answered");
-    if (response.kind === "dropped") return this.answer(client, inPlaceOfDropped(oldest, response));
     const { hasLog = true, unheard } = this.#options;
     if (response.kind === "reply" && response.tookMs !== undefined) oldest.request.tookMs = response.tookMs;
     if (response.kind !== "reply") {
@@ -126,7 +130,7 @@ export class LeaderResponses {
     if (call.waiterId < 0) return;
     waiting.waiterId = call.waiterId;
     const answered = (encoded: Uint8Array): void => {
-      if (this.#clients.byRequest.get(requestId) !== client) return;
+      if (this.#clients.byRequest.get(requestId) !== client || client.isPassing(requestId)) return;
       request.report ??= adopted.report;
       if (client.outstanding[0] === waiting)
         this.answer(client, { kind: "reply", requestId, bytes: encoded });
@@ -137,6 +141,8 @@ export class LeaderResponses {
       if (this.#clients.byRequest.get(requestId) === client) this.returned(client, requestId);
     };
     const stand = new AdoptedWait(client.requester.reply.protocol, answered, dropped);
+    // Only the leader has a reply that is too large for this node, so the log does not show the outcome.
+    stand.limitReply(ownReplyBytesMax(this.#options.memory), () => void (waiting.term = 0));
     const { command, args, dbIndex, isWrite } = request;
     const adopted = new Request(stand, command, args, dbIndex, isWrite);
     this.#options.waiting.add(call.waiterId, adopted);
@@ -175,16 +181,6 @@ function isConfirmed({ confirmation }: Outstanding): boolean {
 function markUnlogged({ outstanding }: OriginClient, requestId: number): void {
   const read = outstanding.find((each) => each.requestId === requestId);
   if (read !== undefined) read.needsReceipt = true;
-}
-
-function inPlaceOfDropped(
-  { reply, request }: Outstanding,
-  { leftBytes, requestId, sizeBytes }: Extract<ProxyResponse, { kind: "dropped" }>,
-): ProxyResponse {
-  if (reply !== null) return { kind: "reply", requestId, bytes: reply };
-  if (request.isWrite && needsExactReply(request.command)) return { kind: "unknownOutcome", requestId };
-  const error = droppedReplyError(request.isWrite, sizeBytes, leftBytes);
-  return { kind: "reply", requestId, bytes: bytesOf(errorReply(error)) };
 }
 
 function takeReport({ outstanding }: OriginClient, requestId: number, bytes: Uint8Array): void {

@@ -6,10 +6,10 @@ import type { Timer } from "../base/clock.ts";
 import { type CallOutcome, noReply, outcomeOf, unsent } from "../engine/slots/call-outcome.ts";
 import { errorReply, isErrorReply, textsIn } from "../engine/slots/encoded-replies.ts";
 import { userIdUnder } from "../engine/permissions/user-id.ts";
-import type { ProxyResponse, SentRequest } from "../peer/proxy-codec.ts";
+import type { ProxyResponse, ReplyPart, SentRequest } from "../peer/proxy-codec.ts";
 import type { Confirm } from "./confirmation.ts";
 import type { ProxyOriginOptions } from "./proxy-origin.ts";
-import { workErrorFor } from "../resp/work-errors.ts";
+import { errorFor } from "../resp/errors.ts";
 
 /** The ids of forwarded commands are below this, and those of link calls above. */
 export const callIdsFrom = 2 ** 51;
@@ -43,18 +43,24 @@ interface Open {
   readonly replied: (encoded: string) => void;
   /** `isReturned`: it was certainly not executed. */
   readonly failed: (isReturned: boolean) => void;
+  /** The parts of a large reply so far; null if that does not fit in memory. */
+  parts?: string[] | null;
 }
 
+type Options = Pick<ProxyOriginOptions, "clock" | "memory" | "senderTo">;
+
 const retryMs = 10;
+/** A large reply is collected, joined, encoded, and copied to its client's output. */
+const replyCopies = 4;
 const head = { kind: "request", term: 0, noTouch: false } as const;
 
 /** One for each `ProxyOrigin`. */
 export class LinkCalls {
-  readonly #options: Pick<ProxyOriginOptions, "clock" | "senderTo">;
+  readonly #options: Options;
   readonly #open = new Map<number, Open>();
   #nextId = callIdsFrom + 1;
 
-  constructor(options: Pick<ProxyOriginOptions, "clock" | "senderTo">) {
+  constructor(options: Options) {
     this.#options = options;
   }
 
@@ -147,10 +153,22 @@ export class LinkCalls {
     const open = this.#open.get(response.requestId);
     if (open?.link !== link) return;
     if (response.kind === "reply") return open.replied(byteStringOf(asBytes(response.bytes)));
-    if (response.kind === "dropped")
-      return open.replied(errorReply(workErrorFor.replyDropped(response.sizeBytes, response.leftBytes)));
+    if (response.kind === "part") return this.#collect(open, response);
     this.#open.delete(response.requestId);
     open.failed(response.kind === "notExecuted");
+  }
+
+  /** Only a call that reads has a large reply, so that may be refused. */
+  #collect(open: Open, { bytes, isFirst, offset, sizeBytes }: ReplyPart): void {
+    const { memory } = this.#options;
+    if (isFirst) open.parts = [];
+    if (!memory.take(isFirst ? replyCopies * sizeBytes : bytes.length)) open.parts = null;
+    open.parts?.push(byteStringOf(bytes));
+    if (offset + bytes.length < sizeBytes) return;
+    const encoded =
+      open.parts?.join("") ?? errorReply(errorFor.needsMemory(replyCopies * sizeBytes, memory.spareBytes));
+    open.parts = null;
+    open.replied(encoded);
   }
 
   linkDown(link: number): void {

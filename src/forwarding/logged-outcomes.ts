@@ -5,6 +5,7 @@ import { asBytes, ByteRange, startsWith } from "../base/byte-range.ts";
 import { isBetweenNodes } from "../engine/command.ts";
 import { returnedId } from "../engine/call.ts";
 import { specifiesAllKeys } from "../engine/slots/ownership.ts";
+import { ownReplyBytesMax } from "./large-replies.ts";
 import type { LinkCalls } from "./link-calls.ts";
 import { replyOfLoggedRead } from "./logged-reads.ts";
 import type { NodeId, Term } from "../raft/types.ts";
@@ -22,7 +23,7 @@ import { errorReply } from "../engine/slots/encoded-replies.ts";
 import { workErrors } from "../resp/work-errors.ts";
 import { lastingCopyOf } from "../base/lasting-bytes.ts";
 
-type Options = Pick<ProxyOriginOptions, "clock" | "hasLog" | "node" | "reads" | "state" | "term">;
+type Options = Pick<ProxyOriginOptions, "clock" | "hasLog" | "memory" | "node" | "reads" | "state" | "term">;
 
 export class LoggedOutcomes {
   readonly node: NodeId;
@@ -31,7 +32,11 @@ export class LoggedOutcomes {
   readonly #calls: LinkCalls;
   readonly #abandoned: AbandonedPops;
   readonly #responses: LeaderResponses;
-  readonly #ownReply = new ReplyBuffer();
+  /** For reads, and for the pops of clients that have gone. */
+  readonly #ownReply = unheardBuffer();
+  /** For the writes of clients. It holds no more than memory allows, because the leader's reply can pass through in parts. */
+  #writeReply = unheardBuffer(0);
+  #writeReplyBytesMax = 0;
   readonly #received = new ByteRange();
   #appliedTerm: Term = 0;
 
@@ -42,8 +47,6 @@ export class LoggedOutcomes {
     this.#calls = calls;
     this.#abandoned = abandoned;
     this.#responses = responses;
-    // The leader counts, shows and logs the calls within a command.
-    this.#ownReply.isUnheard = true;
   }
 
   /** The link to `leader` is lost, and so are the requests and responses in transit. Unless it `hasFailed`, this end has closed it. */
@@ -53,6 +56,7 @@ export class LoggedOutcomes {
     this.#calls.linkDown(leader);
     for (const client of [...this.#clients.byRequester.values()]) {
       if (client.leader !== leader || client.outstanding.length === 0) continue;
+      client.abandonArriving();
       // A large read is not repeated for a client that has ended its input.
       const isLargeRead =
         client.link?.isReceiving(client.clientId) === true &&
@@ -72,9 +76,13 @@ export class LoggedOutcomes {
     const client = this.#clients.byRequest.get(requestId);
     // The leader's reply has arrived first, which is the usual case.
     if (client === undefined) return this.#abandoned.has(requestId) ? this.#ownReply : noReply;
-    this.#ownReply.protocol = client.requester.reply.protocol;
+    if (client.isPassing(requestId)) return noReply;
+    const bytesMax = ownReplyBytesMax(this.#options.memory);
+    if (bytesMax !== this.#writeReplyBytesMax)
+      this.#writeReply = unheardBuffer((this.#writeReplyBytesMax = bytesMax));
+    this.#ownReply.protocol = this.#writeReply.protocol = client.requester.reply.protocol;
     if (client.outstanding[client.seenCount]?.requestId !== requestId) this.#readBefore(client, requestId);
-    return this.#ownReply;
+    return this.#writeReply;
   }
 
   /** Records the replies to the client's reads that were sent before the write with that id. */
@@ -100,21 +108,26 @@ export class LoggedOutcomes {
   hasRun(requestId: number, waiterId: number): void {
     if (waiterId === returnedId) return this.wasNotExecuted(requestId, null);
     const client = this.#clients.byRequest.get(requestId);
+    const written = this.#writeReply;
+    const isTooLarge = written.isTooLarge || written.sizeBytes > this.#writeReplyBytesMax;
     if (client === undefined) {
-      this.#abandoned.hasRun(requestId, waiterId, this.#ownReply);
       // The client may have gone while its command ran.
-      if (this.#ownReply.sizeBytes > 0) this.#ownReply.takeAll();
+      const buffer = isTooLarge || written.sizeBytes > 0 ? written : this.#ownReply;
+      this.#abandoned.hasRun(requestId, waiterId, buffer);
+      if (buffer === written || buffer.sizeBytes > 0) buffer.clear();
       return;
     }
     const reply = this.#received;
-    this.#ownReply.takeAllAs(reply);
+    if (isTooLarge) written.clear();
+    written.takeAllAs(reply);
     const executed = client.outstanding[client.seenCount];
-    if (executed?.requestId === requestId) {
+    if (executed?.requestId === requestId && !client.isPassing(requestId)) {
       if (waiterId !== 0)
         this.#responses.adopt(client, requestId, {
           waiterId,
           args: this.#options.state.argsOfWaiter(waiterId),
         });
+      else if (isTooLarge) executed.term = 0;
       else if (client.seenCount === 0 && executed.waiterId === 0 && !awaitsLeader(executed.request, reply))
         this.#clients.answerOldest(client, reply);
       else executed.reply = lastingCopyOf(asBytes(reply));
@@ -189,6 +202,13 @@ export class LoggedOutcomes {
     if (rest !== null) outstanding.request.args = rest;
     this.#clients.markReturned(client!, outstanding);
   }
+}
+
+/** The leader counts, shows and logs the calls within a command. */
+function unheardBuffer(bytesMax?: number): ReplyBuffer {
+  const buffer = new ReplyBuffer(bytesMax);
+  buffer.isUnheard = true;
+  return buffer;
 }
 
 /**

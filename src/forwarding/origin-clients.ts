@@ -11,6 +11,7 @@ import { proxiedBegan, proxiedEnded } from "../engine/requests/pending-work.ts";
 import { Request, type Requester } from "../engine/requests/request.ts";
 import type { ProxyResponse } from "../peer/proxy-codec.ts";
 import type { Confirmation } from "./confirmation.ts";
+import type { ArrivingReply } from "./large-replies.ts";
 import type { OriginLink, ProxyOriginOptions } from "./proxy-origin.ts";
 
 /** A request that has been sent. */
@@ -55,6 +56,8 @@ export class OriginClient {
   link: OriginLink | null = null;
   /** The leader has been asked to hold back the client's responses. */
   isPaused = false;
+  /** It has also been told that this process cannot hold the reply. */
+  isPauseFirm = false;
   /** A request came back unexecuted: wait until all are back, then go on under a new number. */
   broken = false;
   /** In the order of sending. */
@@ -70,6 +73,8 @@ export class OriginClient {
   /** The responses to its oldest requests, of which the first waits for its confirmation; and the size of their replies. */
   held: ProxyResponse[] = [];
   heldBytes = 0;
+  /** The large reply that is arriving in parts. */
+  arriving: ArrivingReply | null = null;
   /** The ids of its newest write, and of its newest request that is a write or has a term. */
   writeId = -1;
   loggedId = -1;
@@ -85,15 +90,31 @@ export class OriginClient {
     this.clientId = clientId;
   }
 
-  /** Pauses the responses while the client leaves its replies unread. */
+  /** Pauses the responses while the client leaves its replies unread, or a large one waits for memory. */
   followOutput(): void {
-    const isFull = this.requester.isOutputFull === true || this.heldBytes > heldBytesMax;
+    const { arriving } = this;
+    const waits = arriving !== null && arriving.waitsSinceMs !== null;
+    const isFull = waits || this.requester.isOutputFull === true || this.heldBytes > heldBytesMax;
     const isPaused = isFull && this.outstanding.length > 0;
-    if (isPaused !== this.isPaused) this.link?.pause(this.clientId, (this.isPaused = isPaused));
+    const isFirm = isPaused && (waits || arriving?.outlet != null);
+    if (isPaused === this.isPaused && isFirm === this.isPauseFirm) return;
+    this.link?.pause(this.clientId, (this.isPaused = isPaused), (this.isPauseFirm = isFirm));
+  }
+
+  /** Whether a part of the reply to that request has been passed on, so that no other reply can take its place. */
+  isPassing(requestId: number): boolean {
+    return this.arriving?.outlet != null && this.arriving.outstanding.requestId === requestId;
+  }
+
+  /** The rest of the large reply will not come, or is not wanted any more. */
+  abandonArriving(): void {
+    this.arriving?.outlet?.cut();
+    this.arriving = null;
   }
 
   /** Its outstanding requests are about to be handed back or dropped. */
   forgetUnfinished(): void {
+    this.abandonArriving();
     this.gatheredCount = this.heldBytes = 0;
     if (this.held.length > 0) this.held = [];
   }
@@ -226,6 +247,7 @@ export class OriginClients {
     assert(oldest !== undefined, "a client with a request under way");
     this.byRequest.delete(oldest.requestId);
     client.lostReadTerm = null;
+    if (client.arriving?.outstanding === oldest) client.abandonArriving();
     if (oldest.needsReceipt) client.link?.replyReceived(client.clientId);
     if (oldest.returned) client.returnedCount--;
     if (client.seenCount > 0) client.seenCount--;
@@ -268,6 +290,6 @@ export class OriginClients {
   #announceClosed(client: OriginClient): void {
     client.link?.clientClosed(client.clientId);
     client.link = null;
-    client.isPaused = false;
+    client.isPaused = client.isPauseFirm = false;
   }
 }

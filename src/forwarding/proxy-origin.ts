@@ -7,13 +7,14 @@
 //     write, and no write of a term can appear after an entry of a later term has been applied;
 //   · where the log does not show the outcome of a write, the reply says that it is unknown.
 //
-// This file sends requests. leader-responses.ts handles the responses, and logged-outcomes.ts the outcomes in the log.
+// This file sends requests. leader-responses.ts and large-replies.ts handle the responses, and logged-outcomes.ts the outcomes in the log.
 
 import { argumentsOf, givenIn } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
 import { bytesOf } from "../base/byte-strings.ts";
 import type { Clock } from "../base/clock.ts";
 import { rulesAt } from "../base/level-rules.ts";
+import type { MemoryBudget } from "../base/memory-budget.ts";
 import { unblockCommand, unblockedAnswers, type Unblocking } from "../commands/waiting/unblock.ts";
 import { isUndoablePop } from "../engine/requests/call-timeout.ts";
 import { errorReply } from "../engine/slots/encoded-replies.ts";
@@ -65,6 +66,7 @@ export interface ProxyOriginOptions {
   /** The feature level whose requests node `to` understands. */
   readonly levelOf: (to: NodeId) => number;
   readonly clock: Clock;
+  readonly memory: MemoryBudget;
   /** What this node has applied of the log. */
   readonly state: {
     readonly appliedTerm: Term;
@@ -288,6 +290,7 @@ export class ProxyOrigin {
       );
       if (client.isPaused && !this.#clients.lost.has(client)) {
         restartTimeouts(client, nowMs);
+        this.responses.large.check(client, responseMs);
         client.followOutput();
       } else if (
         this.#options.awaitsOutcomes?.(client.leader) === true &&

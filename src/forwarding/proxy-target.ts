@@ -277,7 +277,7 @@ class ProxiedClient implements Requester, Recipient {
     const { bytes } = sentReply;
     const rest = this.reply.sizeBytes >= lazyBytesMin ? this.#detachReply(request) : undefined;
     this.reply.takeAllAs(bytes);
-    this.#keep(request, rest === undefined ? bytes : null);
+    if (rest === undefined) this.#keep(request, bytes);
     if (!this.#closed) {
       this.#sendReport(request.forwardedId, request);
       sentReply.requestId = request.forwardedId;
@@ -291,11 +291,13 @@ class ProxiedClient implements Requester, Recipient {
     if (this.#waiting.length > 0) this.pump();
   }
 
-  /** Takes a large reply away without a copy, unless it has to be kept. */
-  #detachReply(request: Request): ReplyBuffer | undefined {
+  /** Takes a large reply away without a copy. One that has to be kept is joined, and is sent from the same memory. */
+  #detachReply(request: Request): ReplyBuffer {
     const isKept = request.origin !== null && isOfOtherShard(request.origin.node);
-    if (isKept && this.reply.sizeBytes <= keptBytesMax) return undefined;
+    const whole = isKept && this.reply.sizeBytes <= keptBytesMax ? this.reply.takeAll() : null;
+    if (whole !== null) this.reply.appendRaw(whole);
     const rest = this.reply.detach();
+    this.#keep(request, whole && new ByteRange().set(whole, 0, whole.length));
     if (request.standsForRead) takeFrom(rest, transactionHead.length);
     return rest;
   }

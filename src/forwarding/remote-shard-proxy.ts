@@ -4,6 +4,7 @@
 //
 // The owners of slots come from this node's log, which may be outdated. A MOVED reply is kept as a hint until the log has newer information.
 
+import { unlimitedMemory } from "../base/memory-budget.ts";
 import { slotOfCall, slotsOfCall, type SlottedCall } from "../engine/slots/ownership.ts";
 import { callWithBody } from "../commands/scripting/evaluation.ts";
 import type { Unblocking } from "../commands/waiting/unblock.ts";
@@ -131,6 +132,7 @@ export class RemoteShardProxy {
       node: options.links.nodeId,
       firstId: options.firstId,
       clock: options.clock,
+      memory: options.links.memoryBudget ?? unlimitedMemory,
       term: () => 0,
       awaitsOutcomes: (to) => options.config.get("standalone") && !this.#lost.hasLeader(to),
       positionFor: (request, to) => this.#lost.positionFor(request, to),

@@ -34,7 +34,7 @@ export function readWaitingCall(bytes: Uint8Array): WaitingCall | null {
 
 /** Stands for the client of a waiting command where the state of this node answers it. */
 export class AdoptedWait implements Requester {
-  readonly reply = new ReplyBuffer();
+  reply = new ReplyBuffer();
   readonly userId = "";
   readonly noTouch = false;
   /** The client has gone, and the state of this node alone tells what comes of its command. */
@@ -45,6 +45,7 @@ export class AdoptedWait implements Requester {
   pendingProxied = 0;
   readonly #answered: (encoded: Uint8Array) => void;
   readonly #dropped: (args: readonly string[]) => void;
+  #limit: { readonly bytesMax: number; readonly exceeded: () => void } | null = null;
 
   /** `answered` is told the whole answer; `dropped`, when nothing came of it, the command as it is to be asked anew. */
   constructor(
@@ -59,8 +60,18 @@ export class AdoptedWait implements Requester {
     this.#dropped = dropped;
   }
 
+  /** An answer of more than `bytesMax` is not made. `exceeded` is called in its place. */
+  limitReply(bytesMax: number, exceeded: () => void): void {
+    const { protocol } = this.reply;
+    this.#limit = { bytesMax, exceeded };
+    this.reply = new ReplyBuffer(bytesMax);
+    this.reply.protocol = protocol;
+  }
+
   answered(): void {
-    this.#answered(this.reply.takeAll());
+    const limit = this.#limit;
+    if (limit !== null && (this.reply.isTooLarge || this.reply.sizeBytes > limit.bytesMax)) limit.exceeded();
+    else this.#answered(this.reply.takeAll());
   }
 
   takeBack({ args }: Request): void {

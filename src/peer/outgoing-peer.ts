@@ -9,6 +9,7 @@ import type { Link } from "./link.ts";
 import { OutgoingLink } from "./outgoing-link.ts";
 import type { LinkState, OutgoingOwner } from "./outgoing-link.ts";
 import { PeerTrace } from "./peer-trace.ts";
+import type { ReplyPart } from "./proxy-codec.ts";
 import { ProxySender } from "./proxy-sender.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
 import { MemberAddresses } from "./member-addresses.ts";
@@ -35,6 +36,7 @@ export interface PeerOwner {
   frame(id: NodeId, channel: Channel, frame: Frame): string | null;
   /** Requests that were accepted and, the link having ended, never were sent. */
   unsent(id: NodeId, requestIds: readonly number[]): void;
+  replyPart(id: NodeId, part: ReplyPart): void;
   proxyLinkDown(id: NodeId): void;
   refusedAsRemoved(id: NodeId): void;
   refusedAsDuplicate(address: string): void;
@@ -196,11 +198,13 @@ export class OutgoingPeer implements OutgoingOwner {
 
   frame(link: OutgoingLink, frame: Frame): string | null {
     if (link === this.#proxy && this.#proxySender !== null)
-      return this.#proxySender.receive(frame, this.#proxyFrame);
+      return this.#proxySender.receive(frame, this.#proxyFrame, this.#replyPart);
     return this.#owner.frame(this.member.id, link.channel, frame);
   }
 
   readonly #proxyFrame = (frame: Frame): string | null => this.#owner.frame(this.member.id, "proxy", frame);
+
+  readonly #replyPart = (part: ReplyPart): void => this.#owner.replyPart(this.member.id, part);
 
   refusedAsRemoved(): void {
     this.#owner.refusedAsRemoved(this.member.id);

@@ -11,7 +11,6 @@
 //   response  u8 kind, f64 requestId, u32 + bytes: of the reply (kind 0), of what waits (kind 3), of a report (kind 4); none for
 //             the other kinds
 //             u8 kind = 5, f64 requestId, u32 microseconds, u32 + bytes     a reply to a gateway, with its execution time
-//             u8 kind = 6, f64 requestId, u32 size, u32 bytes left          never sent: the receiver puts it in the place of a reply
 //             u8 kind = 7, f64 requestId, u32 0                             unlogged (from level 19)
 //
 // The flags are 1 for noTouch, plus 2 or 4 for a report without or with the keys that were read (from feature level 10),
@@ -78,10 +77,25 @@ export interface ProxyReplyReceived {
 
 export type ProxyRequestItem = ProxyRequest | ProxyClientClosed | ProxyReplyReceived;
 
-/** A large reply whose bytes are made as they are taken, as in a `ReplyBuffer`. */
+/** A large reply or request whose bytes are made as they are taken, as in a `ReplyBuffer`. */
 export interface LazyBytes {
   readonly sizeBytes: number;
   flushTo(write: (chunk: Uint8Array) => number): boolean;
+}
+
+/** A part of a large reply, as its receiver gets it. */
+export interface ReplyPart {
+  readonly kind: "part";
+  readonly requestId: number;
+  readonly tookMs: number | undefined;
+  /** Of the whole reply. */
+  readonly sizeBytes: number;
+  readonly offset: number;
+  /** They are valid during the visit. Those of the first part may be empty. */
+  readonly bytes: Uint8Array;
+  readonly isFirst: boolean;
+  /** The sizes of all messages that have begun to arrive on the link, with this one. */
+  readonly begunBytes: number;
 }
 
 export type ProxyResponse =
@@ -95,13 +109,7 @@ export type ProxyResponse =
       /** For sending only: it stands in the place of `bytes`, which are empty, and belongs to the link from then on. */
       readonly rest?: LazyBytes | undefined;
     }
-  /** The reply has arrived, and was dropped because only `leftBytes` of memory were left here. */
-  | {
-      readonly kind: "dropped";
-      readonly requestId: number;
-      readonly sizeBytes: number;
-      readonly leftBytes: number;
-    }
+  | ReplyPart
   /** Surely not executed and never will be: it may be sent again, here or elsewhere. */
   | { readonly kind: "notExecuted"; readonly requestId: number }
   /** Executed, not executed, or yet to be executed: nobody can tell. */
@@ -128,7 +136,6 @@ export const assumingRequestKind = 3;
 export const replyReceivedKind = 4;
 export const responseKinds = ["reply", "notExecuted", "unknownOutcome", "waits", "report"] as const;
 export const timedReplyKind = 5;
-export const droppedReplyKind = 6;
 export const unloggedKind = 7;
 export const reportKinds = [undefined, "denials", "reads"] as const;
 export const oneServerFlag = 8;
@@ -157,23 +164,6 @@ export function requestSizeBytes(request: SentRequest): number {
 
 /** Size of a response's fixed part. */
 export const responseHeadBytes = 1 + 8 + 4;
-
-/** Whether the message that begins with `head` is a response with a reply. */
-export function beginsReply(head: Uint8Array): boolean {
-  return (
-    head.length >= responseHeadBytes && (head[0] === timedReplyKind || responseKinds[head[0]!] === "reply")
-  );
-}
-
-/** The response in the place of the reply that begins with `head`. */
-export function droppedReplyOf(head: Uint8Array, sizeBytes: number, leftBytes: number): Uint8Array {
-  const response = Buffer.alloc(responseHeadBytes + 4);
-  response.set(head.subarray(0, responseHeadBytes));
-  response[0] = droppedReplyKind;
-  response.writeUInt32LE(sizeBytes, responseHeadBytes - 4);
-  response.writeUInt32LE(Math.max(0, Math.min(Math.floor(leftBytes), sizeBytes)), responseHeadBytes);
-  return response;
-}
 
 /** With the two sizes of its error, the arguments that the receiver puts in the place of those of a request. */
 export const droppedRequestWord = "raft.dropped";
@@ -217,9 +207,24 @@ export class ProxyBatch {
   }
 
   request(request: SentRequest): void {
+    this.#reserve(requestSizeBytes(request));
+    this.#requestHead(request);
+    for (let i = 0; i < request.args.length; i++) {
+      const arg = request.args[i]!;
+      this.#uint32(arg.length);
+      this.#bytesOf(arg);
+    }
+  }
+
+  /** Adds a request up to its count of arguments. The arguments have to follow the batch. */
+  requestHead(request: SentRequest): void {
+    this.#reserve(requestSizeBytes({ ...request, args: [] }));
+    this.#requestHead(request);
+  }
+
+  #requestHead(request: SentRequest): void {
     assert(request.user.length <= userBytesMax, "a user name is below 64 kB");
     assert(request.args.length > 0, "a proxied request has a command name");
-    this.#reserve(requestSizeBytes(request));
     const kind = kindOf(request);
     this.#uint8(kind);
     if (kind === termRequestKind) this.#double(request.term);
@@ -241,11 +246,6 @@ export class ProxyBatch {
     this.#uint16(request.user.length);
     this.#bytesOf(request.user);
     this.#uint32(request.args.length);
-    for (let i = 0; i < request.args.length; i++) {
-      const arg = request.args[i]!;
-      this.#uint32(arg.length);
-      this.#bytesOf(arg);
-    }
     this.count++;
   }
 
@@ -266,7 +266,7 @@ export class ProxyBatch {
 
   /** Adds a response; the bytes of its reply are copied. If it has a `rest`, that has to follow the batch. */
   response(response: ProxyResponse): void {
-    assert(response.kind !== "dropped", "a response that can be sent");
+    assert(response.kind !== "part", "a response that can be sent");
     const bytes = "bytes" in response ? response.bytes : noBytes;
     assert(bytes.length <= lengthMax, "a reply is below 4 GB");
     const tookMs = response.kind === "reply" ? response.tookMs : undefined;

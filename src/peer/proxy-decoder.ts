@@ -22,7 +22,6 @@ import {
   responseKinds,
   termRequestKind,
   timedReplyKind,
-  droppedReplyKind,
   unloggedKind,
 } from "./proxy-codec.ts";
 
@@ -152,10 +151,6 @@ function readResponses(
       visit(reply);
       continue;
     }
-    if (code === droppedReplyKind) {
-      visit({ kind: "dropped", requestId, sizeBytes: length, leftBytes: reader.uint32() });
-      continue;
-    }
     const bytes = reader.bytes(length);
     if (kind === undefined) reader.fail("a response of unknown kind");
     else if (kind === "waits" || kind === "report") visit({ kind, requestId, bytes });
@@ -163,6 +158,29 @@ function readResponses(
     else visit({ kind, requestId });
   }
   return reader.end();
+}
+
+/** What precedes the bytes of a reply in its message. */
+export interface ReplyHead {
+  readonly requestId: number;
+  readonly tookMs: number | undefined;
+  readonly headBytes: number;
+  /** Of the reply. */
+  readonly sizeBytes: number;
+}
+
+/** Null unless the message of `messageBytes` that begins with `head` is one reply. */
+export function decodeReplyHead(head: Uint8Array, messageBytes: number): ReplyHead | null {
+  const reader = new BodyReader(head);
+  const code = reader.uint8();
+  const requestId = reader.id("requestId");
+  const tookMs = code === timedReplyKind ? reader.uint32() / 1000 : undefined;
+  const sizeBytes = reader.uint32();
+  const isReply = reader.error === null && (code === timedReplyKind || responseKinds[code] === "reply");
+  const headBytes = reader.offset;
+  return isReply && headBytes + sizeBytes === messageBytes
+    ? { requestId, tookMs, headBytes, sizeBytes }
+    : null;
 }
 
 const badCount = "invalid number of items";

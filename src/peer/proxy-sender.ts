@@ -5,16 +5,17 @@
 // clients may pass each other. Items of no client, such as a gateway's views, are never passed. The frames for that:
 //
 //   proxyPart    [client id, offset, size of the message, number of its items] and bytes; size 0 withdraws the incomplete message
-//   proxyAck     [bytes in all bodies received]
-//   proxyPause   [client id, whether nothing is to be sent for it]
+//   proxyAck     [bytes in all bodies received], and from feature level 20 on [the memory that the receiver has left]
+//   proxyPause   [client id, whether nothing is to be sent for it], and from level 20 on [whether the pause is firm]
 
 import type { Clock } from "../base/clock.ts";
 import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import { type MemoryBudget, unlimitedMemory } from "../base/memory-budget.ts";
 import { type ClientQueue, takeFrom } from "./flow/client-queue.ts";
-import { windowBytesMin } from "./flow/flow-window.ts";
+import { usefulSpareBytesMax, windowBytesMin } from "./flow/flow-window.ts";
+import { LazyArguments } from "./flow/lazy-arguments.ts";
 import { PartReceiver } from "./flow/part-receiver.ts";
-import { PartSender, pushesId } from "./flow/part-sender.ts";
+import { type IgnoredPauses, largeMessageBytesMin, PartSender, pushesId } from "./flow/part-sender.ts";
 import { type Frame, framePrefixBytes, frameType } from "./frame.ts";
 import { FieldReader, headerBytesMax } from "./header-codec.ts";
 import { levelOfVersion } from "./hello.ts";
@@ -22,6 +23,7 @@ import type { Link } from "./link.ts";
 import {
   ProxyBatch,
   type ProxyResponse,
+  type ReplyPart,
   requestSizeBytes,
   responseHeadBytes,
   type SentRequest,
@@ -48,6 +50,8 @@ const unacknowledgedBytesMax = windowBytesMin / 2;
 const stuckFactor = 30;
 const stuckChecksMin = 4;
 const queuedBytesMin = 1024 * 1024;
+/** Once this share of the reserve is in use, no pause counts. */
+const pausedReserveShareMax = 1 / 2;
 
 type ItemsType = typeof frameType.proxyRequests | typeof frameType.proxyResponses;
 
@@ -69,6 +73,8 @@ export class ProxySender {
   #receivedBytes = 0;
   #acknowledgedBytes = 0;
   #owesAcknowledgement = false;
+  /** What the other end has last said of its memory. */
+  #peerSpareBytes = Infinity;
   /** When a part was last sent or received. */
   #partMs = -Infinity;
   /** Since when parts have waited for an acknowledgement. */
@@ -139,9 +145,17 @@ export class ProxySender {
     if (!this.#link.usable || frameOverheadBytes + sizeBytes > this.#options.frameBytesMax) return false;
     const queue = clientId === 0 ? null : this.#queueFor(clientId, sizeBytes);
     if (queue === null ? !this.#hasRoom(sizeBytes) : !this.#fits(queue.sizeBytes, sizeBytes)) return false;
-    (queue?.batch ?? this.#batch).request(request);
-    if (queue === null) this.#unsentRequestIds.push(requestId);
-    else queue.added({ requestId });
+    const isLarge = sizeBytes >= largeMessageBytesMin;
+    // Its arguments may have yet to be joined, and are then copied into the batch.
+    if (isLarge && queue === null && !this.#memory.take(2 * sizeBytes)) return false;
+    if (isLarge && queue !== null) {
+      queue.batch.requestHead(request);
+      queue.added({ requestId, rest: new LazyArguments(request.args) });
+    } else {
+      (queue?.batch ?? this.#batch).request(request);
+      if (queue === null) this.#unsentRequestIds.push(requestId);
+      else queue.added({ requestId });
+    }
     this.#schedule();
     return true;
   }
@@ -159,9 +173,10 @@ export class ProxySender {
     this.#schedule();
   }
 
-  /** Asks the other end to hold back the client's responses, or to continue with them. */
-  pause(clientId: number, isPaused: boolean): void {
-    if (this.#parts !== null) this.#link.send(frameType.proxyPause, [clientId, isPaused]);
+  /** Asks the other end to hold back the client's responses, or to continue with them. If it is short of memory, it obeys only a firm pause. */
+  pause(clientId: number, isPaused: boolean, isFirm: boolean = false): void {
+    const fields = this.rules.passesLargeReplies ? [clientId, isPaused, isFirm] : [clientId, isPaused];
+    if (this.#parts !== null) this.#link.send(frameType.proxyPause, fields);
   }
 
   /**
@@ -208,8 +223,12 @@ export class ProxySender {
     return [...ids, ...(this.#parts?.requestIds ?? [])];
   }
 
-  /** To be given every frame of the link. It handles those of flow control, and passes all others and each complete message to `deliver`. */
-  receive(frame: Frame, deliver: (frame: Frame) => string | null): string | null {
+  /** To be given every frame of the link. It handles those of flow control, and passes all others and each complete message to `deliver`. The end that sends requests has `takePart` for large replies. */
+  receive(
+    frame: Frame,
+    deliver: (frame: Frame) => string | null,
+    takePart?: (part: ReplyPart) => void,
+  ): string | null {
     if (this.#parts === null || this.#receiver === null) return deliver(frame);
     const otherType =
       this.#type === frameType.proxyRequests ? frameType.proxyResponses : frameType.proxyRequests;
@@ -220,16 +239,22 @@ export class ProxySender {
     this.#received(frame.body.length, true);
     const message = this.#receiver.take(frame);
     if (typeof message === "string") return `a malformed part: ${message}`;
-    return message === null ? null : deliver({ type: otherType, ...message });
+    if (message !== null && "fields" in message) return deliver({ type: otherType, ...message });
+    if (message !== null) takePart!(message);
+    return null;
   }
 
   #control(parts: PartSender, { fields, type }: Frame): string | null {
     const reader = new FieldReader(fields);
     const number = reader.count("number");
     const isPaused = type === frameType.proxyPause && reader.boolean("pause");
+    const isPauseFirm =
+      type === frameType.proxyPause && this.rules.passesLargeReplies && reader.boolean("firm");
+    if (type === frameType.proxyAck && this.rules.passesLargeReplies)
+      this.#peerSpareBytes = reader.count("memory");
     reader.end();
     if (reader.error !== null) return `malformed flow control: ${reader.error}`;
-    if (type === frameType.proxyPause) parts.queueOf(number).isPaused = isPaused;
+    if (type === frameType.proxyPause) Object.assign(parts.queueOf(number), { isPaused, isPauseFirm });
     else if (parts.window.acknowledge(number, this.#clock.monotonicMs())) this.#waitingSinceMs = Infinity;
     else return "an acknowledgement of bytes that were not sent";
     if (!parts.isEmpty) this.#schedule();
@@ -293,19 +318,29 @@ export class ProxySender {
   readonly #endOfTurn = (): void => {
     this.#scheduled = false;
     this.#flush();
-    if (this.#owesAcknowledgement) {
-      this.#owesAcknowledgement = false;
-      this.#link.send(frameType.proxyAck, [(this.#acknowledgedBytes = this.#receivedBytes)]);
-    }
+    if (this.#owesAcknowledgement) this.#acknowledge();
     const parts = this.#parts;
-    parts?.window.fitInto(this.#memory.spareBytes);
+    parts?.window.fitInto(Math.min(this.#memory.spareBytes, this.#peerSpareBytes));
     if (parts === null || parts.isEmpty || !this.#link.usable) return;
     const nowMs = this.#clock.monotonicMs();
-    if (parts.send(nowMs, this.#memory.isShort)) this.#partMs = nowMs;
+    if (parts.send(nowMs, this.#ignoredPauses)) this.#partMs = nowMs;
     if (parts.window.transitBytes < parts.window.sizeBytes || this.#waitingSinceMs !== Infinity) return;
     this.#waitingSinceMs = nowMs;
     this.#waitingSinceCheck = this.#link.checkCount;
   };
+
+  #acknowledge(): void {
+    this.#owesAcknowledgement = false;
+    const fields = [(this.#acknowledgedBytes = this.#receivedBytes)];
+    if (this.rules.passesLargeReplies)
+      fields.push(Math.floor(Math.max(0, Math.min(this.#memory.spareBytes, usefulSpareBytesMax))));
+    this.#link.send(frameType.proxyAck, fields);
+  }
+
+  get #ignoredPauses(): IgnoredPauses {
+    const { isShort, usedReserveShare } = this.#memory;
+    return !isShort ? "none" : usedReserveShare < pausedReserveShareMax ? "not-firm" : "all";
+  }
 
   #flush(): void {
     if (this.#batch.count === 0 || !this.#link.usable) return;

@@ -26,7 +26,7 @@ import {
 import type { ProxySession } from "./incoming-link.ts";
 import { Link, type LinkOwner } from "./link.ts";
 import { PeerTrace } from "./peer-trace.ts";
-import type { FrameItems, ProxyRequestItem, ProxyResponse } from "./proxy-codec.ts";
+import type { FrameItems, ProxyRequestItem, ProxyResponse, ReplyPart } from "./proxy-codec.ts";
 import { decodeRequests, decodeResponses } from "./proxy-decoder.ts";
 import { ProxySender } from "./proxy-sender.ts";
 import { isRefusedLogin, isRefusedToken } from "./refused-logins.ts";
@@ -367,8 +367,10 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   }
 
   frame(frame: Frame): string | null {
-    return this.sender?.receive(frame, this.#deliver) ?? null;
+    return this.sender?.receive(frame, this.#deliver, this.#takePart) ?? null;
   }
+
+  readonly #takePart = (part: ReplyPart): void => this.#listener.responses(this.number, [part]);
 
   readonly #deliver = (frame: Frame): string | null => {
     if (frame.type === frameType.alive) return null;

@@ -172,6 +172,7 @@ export class Transport {
         listener.peerDisconnected(id, channel, "outgoing");
       },
       frame: (id, channel, frame) => this.#outgoingFrame(id, channel, frame),
+      replyPart: (id, part) => listener.proxyResponses(id, [part]),
       unsent: (id, requestIds) =>
         listener.proxyResponses(
           id,

@@ -7,6 +7,7 @@ import type { Request } from "../../src/engine/requests/request.ts";
 import type { ProxyRequest, ProxyResponse } from "../../src/peer/proxy-codec.ts";
 import { RecordingRequester } from "../node/recording-requester.ts";
 import { rulesAt } from "../../src/base/level-rules.ts";
+import { unlimitedMemory } from "../../src/base/memory-budget.ts";
 import { featureLevel } from "../../src/base/version.ts";
 
 const leader = 7;
@@ -67,6 +68,7 @@ class Origin {
       rules: rulesAt(featureLevel),
     }),
     levelOf: () => featureLevel,
+    memory: unlimitedMemory,
     node: 3,
     firstId: 1000,
     term: () => this.term,

@@ -70,6 +70,21 @@ describe("a forwarding link", () => {
     ).toBeTrue();
   });
 
+  test("encodes a large request as it is sent, wherever its parts end", () => {
+    const { b, origin } = linked();
+    const args = [
+      "MSET",
+      "",
+      "\xff".repeat(megabyte),
+      ...Array.from({ length: 60_000 }, (_, at) => "k".repeat(at % 7)),
+    ];
+    origin.request(proxyRequest(2, args));
+    origin.request(proxyRequest(3));
+    world.clock.advance(500);
+    expect(b.listener.requests.map(({ item }) => item.requestId)).toEqual([1, 2, 3]);
+    expect(Bun.deepEquals(b.listener.requests[1].item.args, args)).toBeTrue();
+  });
+
   test("holds back the replies of a paused client only", () => {
     const { answered, origin, reply } = linked();
     origin.pause(1, true);

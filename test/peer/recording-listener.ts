@@ -4,7 +4,7 @@ import { listOf } from "./frame-items.ts";
 import type { LogIndex, Message, NodeId } from "../../src/raft/types.ts";
 import type { Channel } from "../../src/peer/hello.ts";
 import type { ProxySession } from "../../src/peer/incoming-link.ts";
-import type { FrameItems, ProxyRequestItem, ProxyResponse } from "../../src/peer/proxy-codec.ts";
+import type { FrameItems, ProxyRequestItem, ProxyResponse, ReplyPart } from "../../src/peer/proxy-codec.ts";
 import type { ReadIndexAnswer, ReadIndexQuestion } from "../../src/peer/read-index-codec.ts";
 import type { Direction, TransportListener } from "../../src/peer/transport.ts";
 
@@ -13,7 +13,9 @@ export class RecordingListener implements TransportListener {
   readonly events: string[] = [];
   readonly messages: { readonly message: Message; readonly records: Uint8Array | null }[] = [];
   readonly requests: { readonly session: ProxySession; readonly item: ProxyRequestItem }[] = [];
+  /** The parts of a large reply are put together. */
   readonly responses: ProxyResponse[] = [];
+  readonly #begun = new Map<number, Uint8Array>();
   onMessage: (message: Message) => void = () => undefined;
 
   message(message: Message, records: Uint8Array | null): void {
@@ -40,7 +42,16 @@ export class RecordingListener implements TransportListener {
   }
 
   proxyResponses(_from: NodeId, responses: FrameItems<ProxyResponse>): void {
-    this.responses.push(...listOf(responses));
+    for (const response of listOf(responses))
+      if (response.kind === "part") this.#collect(response);
+      else this.responses.push(response);
+  }
+
+  #collect({ bytes, isFirst, offset, requestId, sizeBytes }: ReplyPart): void {
+    if (isFirst) this.#begun.set(requestId, new Uint8Array(sizeBytes));
+    const whole = this.#begun.get(requestId)!;
+    whole.set(bytes, offset);
+    if (offset + bytes.length === sizeBytes) this.responses.push({ kind: "reply", requestId, bytes: whole });
   }
 
   readIndexAsked(session: ProxySession, { number, term }: ReadIndexQuestion): void {

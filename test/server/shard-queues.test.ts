@@ -34,6 +34,7 @@ class World {
       queue: new CommandQueue({ replyWritten: () => undefined }),
       place: (place) => client.queue.push(place, 0),
       countKept: () => undefined,
+      replyCame: () => undefined,
       began: () => undefined,
       answeredEarlier: (request: Request, encoded: Uint8Array) =>
         this.answers.push(`${request.args[1]} ${textOf(encoded)}`),

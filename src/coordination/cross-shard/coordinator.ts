@@ -1,6 +1,7 @@
 // Takes the commands of this node's clients that use several shards, and answers each of them as one server would.
 
 import { bytesOf } from "../../base/byte-strings.ts";
+import { lastingBytesOf } from "../../base/lasting-bytes.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { SliceScheduler } from "../../base/slice-scheduler.ts";
 import { startTask, type Task } from "../../base/task.ts";
@@ -263,7 +264,10 @@ export class Coordinator {
     // As on one shard, a client that has only ended its input gets the reply of a command that has not waited.
     const isUnheard = (timing.blockedMs !== null || requester.isClosed) && unheard.isUnheard(request);
     if (isUnheard) unheard.add(request, bytesOf(reply));
-    requester.answeredByLeader(request, bytesOf(isUnheard ? nilArrayReply(requester.reply.protocol) : reply));
+    requester.answeredByLeader(
+      request,
+      lastingBytesOf(isUnheard ? nilArrayReply(requester.reply.protocol) : reply),
+    );
   }
 
   #sessionOf(requester: SessionClient, reported: ReportedCall): Session {

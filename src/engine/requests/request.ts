@@ -74,6 +74,21 @@ export interface Requester {
   takeBack(request: Request): void;
   /** An answer that the leader has encoded in the requester's protocol: pass it on as it is. Its bytes are valid during the call. */
   answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void;
+  /**
+   * Where the leader's reply to `request` can be written in parts. With `later`, earlier replies have to come first; with null, the whole
+   * reply is needed. While it is being written, `flushed` is called whenever `isOutputFull` may have ended.
+   */
+  outletFor?(request: Request, flushed: () => void): ReplyOutlet | "later" | null;
+}
+
+/** Takes one encoded reply in parts. */
+export interface ReplyOutlet {
+  /** `part` is valid during the call. */
+  write(part: Uint8Array): void;
+  /** The reply is complete. `answeredByLeader` follows, without bytes. */
+  end(): void;
+  /** The rest will never come, so the connection is closed. */
+  cut(): void;
 }
 
 /** The follower that has forwarded a command, and its request id, by which that follower finds the outcome in its log. */

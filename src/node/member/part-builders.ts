@@ -48,6 +48,7 @@ export function newProxyOrigin(member: ClusterMember, options: ClusterMemberOpti
     node: member.id,
     firstId: random.below(requestIdsMax),
     clock,
+    memory: options.memoryBudget,
     state: member.replica.stateMachine,
     term: () => member.raft.currentTerm,
     awaitsOutcomes: () => member.awaitsOutcomes,

@@ -25,6 +25,8 @@ export class ClientQueue {
   readonly clientId: number;
   /** The receiver wants nothing for this client now. */
   isPaused = false;
+  /** The reason is a reply that the receiver cannot hold. */
+  isPauseFirm = false;
   /** Called after each part that leaves. */
   partSent: (() => void) | null = null;
   /** Items are added here, and `added` is to follow. */
@@ -59,7 +61,7 @@ export class ClientQueue {
     return message === undefined || message.offset === 0 ? 0 : message.sizeBytes;
   }
 
-  /** An item has been added to `batch`. `rest` is the end of a reply. */
+  /** An item has been added to `batch`. `rest` is the end of a large one. */
   added({
     pushedBytes = 0,
     requestId,

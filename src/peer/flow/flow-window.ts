@@ -7,6 +7,8 @@ const firstWindowBytes = 64 * 1024;
 const windowBytesMax = 16 * 1024 * 1024;
 /** Of what the process has left. */
 const memoryShare = 1 / 16;
+/** More memory than this allows no larger window. */
+export const usefulSpareBytesMax: number = windowBytesMax / memoryShare;
 /** After this long without a measurement, the line may have become slower. */
 const validMs = 1000;
 
@@ -42,7 +44,7 @@ export class FlowWindow {
     this.#shortestMs = Infinity;
   }
 
-  /** What is in transit waits in this process while the socket is full. `spareBytes` is as in `MemoryBudget`. */
+  /** What is in transit waits in the sender while the socket is full, and reaches the receiver after a pause. `spareBytes` is as in `MemoryBudget`. */
   fitInto(spareBytes: number): void {
     this.sizeBytes = Math.min(
       this.sizeBytes,

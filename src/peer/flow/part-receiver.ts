@@ -1,4 +1,5 @@
-// Puts the parts that arrive on a forwarding link together again. A request or reply that does not fit in memory is read to its end and dropped.
+// Puts the parts that arrive on a forwarding link together again. A request that does not fit in memory is read to its end and dropped.
+// The parts of a large reply are handed on as they are: only the owner of its request knows whether it needs the whole reply.
 
 import { newLastingBytes } from "../../base/lasting-bytes.ts";
 import type { Frame } from "../frame.ts";
@@ -6,37 +7,22 @@ import { FieldReader } from "../header-codec.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
-import {
-  argumentCountOf,
-  beginsReply,
-  beginsRequest,
-  droppedReplyOf,
-  droppedRequestOf,
-} from "../proxy-codec.ts";
-import { pushesId } from "./part-sender.ts";
-
-/** A smaller message is never dropped. */
-const droppedBytesMin = 1024 * 1024;
+import { argumentCountOf, beginsRequest, droppedRequestOf, type ReplyPart } from "../proxy-codec.ts";
+import { decodeReplyHead, type ReplyHead } from "../proxy-decoder.ts";
+import { largeMessageBytesMin, pushesId } from "./part-sender.ts";
 
 /** What an argument takes beside its bytes. About 65 were measured; a request that a client sends directly is charged this too. */
 const argumentOverheadBytes = 96;
 
-/** The arguments of a large request become strings before the leader decides about it. A reply is not copied. */
-const kinds = {
-  requests: {
-    begins: beginsRequest,
-    inPlaceOf: droppedRequestOf,
-    copyBytesOf: (head: Uint8Array, sizeBytes: number): number =>
-      sizeBytes + argumentCountOf(head) * argumentOverheadBytes,
-  },
-  replies: { begins: beginsReply, inPlaceOf: droppedReplyOf, copyBytesOf: (): number => 0 },
-} as const;
+const noBytes = new Uint8Array(0);
 
 interface BegunMessage {
   readonly sizeBytes: number;
-  /** What a droppable one needs in addition once it is complete. */
+  /** The arguments of a droppable request become strings before the leader decides about it, and take so much. */
   readonly copyBytes: number;
-  /** Of a dropped one: the item in its place. */
+  /** Set for a large reply, which is not put together. */
+  readonly reply: ReplyHead | null;
+  /** Of a dropped one: the request in its place. */
   bytes: Uint8Array;
   filled: number;
   state: "needed" | "droppable" | "dropped";
@@ -49,11 +35,11 @@ export class PartReceiver {
   readonly #messages = new Map<number, BegunMessage>();
   #begunBytes = 0;
   readonly #memory: MemoryBudget;
-  readonly #kind: (typeof kinds)[keyof typeof kinds];
+  readonly #arriving: "requests" | "replies";
 
   /** The incomplete messages may have `begunBytesMax` together. */
-  constructor(begunBytesMax: number, arriving: keyof typeof kinds, memory: MemoryBudget) {
-    this.#kind = kinds[arriving];
+  constructor(begunBytesMax: number, arriving: "requests" | "replies", memory: MemoryBudget) {
+    this.#arriving = arriving;
     this.#memory = memory;
     this.#begunBytesMax = begunBytesMax;
   }
@@ -63,8 +49,8 @@ export class PartReceiver {
     return this.#messages.has(clientId);
   }
 
-  /** Returns the message that the part completes, null if there is none, or what is wrong with the part. */
-  take({ body, fields }: Frame): Pick<Frame, "body" | "fields"> | string | null {
+  /** Returns the message that the part completes, the part of a large reply, null for any other part, or what is wrong with the part. */
+  take({ body, fields }: Frame): Pick<Frame, "body" | "fields"> | ReplyPart | string | null {
     const reader = new FieldReader(fields);
     const [clientId, offset] = [reader.count("clientId"), reader.count("offset")];
     const [sizeBytes, count] = [reader.count("size"), reader.count("count")];
@@ -76,49 +62,68 @@ export class PartReceiver {
       if (body.length === sizeBytes) return { fields: [count], body };
       if (body.length === 0 || (this.#begunBytes += sizeBytes) > this.#begunBytesMax)
         return "its message is over the limit";
-      this.#messages.set(clientId, this.#begin(body, sizeBytes, count === 1 && clientId !== pushesId));
+      const isLarge = count === 1 && clientId !== pushesId && sizeBytes >= largeMessageBytesMin;
+      this.#messages.set(clientId, this.#begin(body, sizeBytes, isLarge));
     }
     const message = this.#messages.get(clientId);
     if (message?.filled !== offset || offset + body.length > message.sizeBytes)
       return "it does not continue a message";
-    this.#fill(message, body);
-    if (message.filled < message.sizeBytes) return null;
+    const part = message.reply === null ? null : this.#partOf(message.reply, body, offset);
+    if (part === null) this.#fill(message, body);
+    message.filled += body.length;
+    if (message.filled < message.sizeBytes) return part;
     this.#forget(clientId);
-    return { fields: [count], body: message.bytes };
+    return part ?? { fields: [count], body: message.bytes };
   }
 
-  #begin(head: Uint8Array, sizeBytes: number, isOfOneCommand: boolean): BegunMessage {
+  #begin(head: Uint8Array, sizeBytes: number, isLarge: boolean): BegunMessage {
     const memory = this.#memory;
-    const { begins, copyBytesOf, inPlaceOf } = this.#kind;
-    const mayDrop = isOfOneCommand && sizeBytes >= droppedBytesMin && begins(head);
-    const copyBytes = mayDrop ? copyBytesOf(head, sizeBytes) : 0;
-    const fits = !mayDrop || memory.take(sizeBytes + copyBytes);
-    const bytes = fits
-      ? newLastingBytes(sizeBytes)
-      : inPlaceOf(head, sizeBytes + copyBytes, memory.spareBytes);
+    const reply = isLarge && this.#arriving === "replies" ? decodeReplyHead(head, sizeBytes) : null;
+    const begun = { sizeBytes, reply, filled: 0 };
+    if (!isLarge || this.#arriving === "replies" || !beginsRequest(head)) {
+      const bytes = reply === null ? newLastingBytes(sizeBytes) : noBytes;
+      return { ...begun, copyBytes: 0, bytes, state: "needed" };
+    }
+    const copyBytes = sizeBytes + argumentCountOf(head) * argumentOverheadBytes;
+    if (memory.take(sizeBytes + copyBytes))
+      return { ...begun, copyBytes, bytes: newLastingBytes(sizeBytes), state: "droppable" };
+    const bytes = droppedRequestOf(head, sizeBytes + copyBytes, memory.spareBytes);
+    return { ...begun, copyBytes, bytes, state: "dropped" };
+  }
+
+  /** `offset` is that of `body` in the message. */
+  #partOf(
+    { headBytes, requestId, sizeBytes, tookMs }: ReplyHead,
+    body: Uint8Array,
+    offset: number,
+  ): ReplyPart {
+    // The part, and the reads from the socket that it was made of.
+    recordGarbage(2 * body.length);
+    this.#memory.record(2 * body.length);
     return {
+      kind: "part",
+      requestId,
+      tookMs,
       sizeBytes,
-      copyBytes,
-      bytes,
-      filled: 0,
-      state: !fits ? "dropped" : mayDrop ? "droppable" : "needed",
+      offset: Math.max(0, offset - headBytes),
+      bytes: offset === 0 ? body.subarray(headBytes) : body,
+      isFirst: offset === 0,
+      begunBytes: this.#begunBytes,
     };
   }
 
-  /** The system provides the memory of a message and of its copy as they are written to. Garbage or others may have taken it by then. */
+  /** The system provides the memory of a request and of its copy as they are written to. Garbage or others may have taken it by then. */
   #fill(message: BegunMessage, part: Uint8Array): void {
     const { bytes, copyBytes, filled, sizeBytes, state } = message;
-    message.filled += part.length;
     if (state !== "dropped") bytes.set(part, filled);
     if (state === "needed") return;
-    // The part, and the reads from the socket that it was made of.
     recordGarbage(2 * part.length);
     const memory = this.#memory;
     const hasMemory = memory.take(2 * part.length);
     if (state === "dropped") return;
-    if (message.filled < sizeBytes ? hasMemory : copyBytes === 0 || memory.take(copyBytes)) return;
+    if (filled + part.length < sizeBytes ? hasMemory : memory.take(copyBytes)) return;
     message.state = "dropped";
-    message.bytes = this.#kind.inPlaceOf(bytes, sizeBytes + copyBytes, filled + memory.spareBytes);
+    message.bytes = droppedRequestOf(bytes, sizeBytes + copyBytes, filled + memory.spareBytes);
     freeBytes(bytes);
   }
 

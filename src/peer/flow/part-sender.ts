@@ -8,6 +8,12 @@ import { FlowWindow } from "./flow-window.ts";
 /** The queue of a gateway's messages and changed keys. No client has this id. */
 export const pushesId = 0;
 
+/** From this size on, a request may be dropped by its receiver, and a reply is handed on in parts. */
+export const largeMessageBytesMin: number = 1024 * 1024;
+
+/** Which pauses a sender ignores because it is short of memory. The receiver then has to keep the responses, or to close their clients. */
+export type IgnoredPauses = "none" | "not-firm" | "all";
+
 const partsPerWindow = 8;
 const partBytesMax = 256 * 1024;
 /** An item up to this size passes the queues of other clients although the window is full, as far as `#passBytes` allows. */
@@ -84,8 +90,8 @@ export class PartSender {
     this.#link.send(frameType.proxyPart, [clientId, 0, 0, 0]);
   }
 
-  /** Returns whether any part has been sent. With `ignoresPauses`, the receiver has to keep the responses, or to close their clients. */
-  send(nowMs: number, ignoresPauses: boolean = false): boolean {
+  /** Returns whether any part has been sent. */
+  send(nowMs: number, ignored: IgnoredPauses = "none"): boolean {
     const { window } = this;
     const before = window.transitBytes;
     const drained = new Set<() => void>();
@@ -94,7 +100,7 @@ export class PartSender {
     for (let skipped = 0; skipped < this.#queues.size && window.transitBytes < window.sizeBytes;) {
       const queue = this.#queues.values().next().value!;
       this.#queues.delete(queue.clientId);
-      const hasSent = (ignoresPauses || !queue.isPaused) && this.#sendPart(queue, partBytes);
+      const hasSent = !isHeldBack(queue, ignored) && this.#sendPart(queue, partBytes);
       if (queue.isPaused || queue.sizeBytes > 0) this.#queues.set(queue.clientId, queue);
       if (hasSent) window.measure(nowMs);
       if (hasSent && queue.partSent !== null) drained.add(queue.partSent);
@@ -143,6 +149,10 @@ export class PartSender {
     this.#link.send(frameType.proxyPart, [queue.clientId, offset, sizeBytes, count], [part]);
     return true;
   }
+}
+
+function isHeldBack({ isPaused, isPauseFirm }: ClientQueue, ignored: IgnoredPauses): boolean {
+  return isPaused && (ignored === "none" || (ignored === "not-firm" && isPauseFirm));
 }
 
 function isSimilar(oneBytes: number, otherBytes: number): boolean {

@@ -354,7 +354,7 @@ export class ClientConnection implements WindowedInput {
     const unsentBytes = this.#out.sizeBytes;
     const sent = this.#out.flush();
     this.#timeReplies();
-    this.#recordedBytes = Math.min(this.#recordedBytes, this.#out.sizeBytes);
+    this.#recordedBytes = Math.min(this.#recordedBytes, this.#out.sizeBytes + this.#out.heldMessageBytes);
     if (!this.#closing && this.#takeover === null) this.#updateHold();
     if (this.#out.sizeBytes < unsentBytes) {
       this.client.lastActiveAtMs = this.#host.clock.monotonicMs();
@@ -397,6 +397,15 @@ export class ClientConnection implements WindowedInput {
     return this.#out.isFull;
   }
 
+  /** As in `ClientOutput`. */
+  get isWithinReply(): boolean {
+    return this.#out.isWithinReply;
+  }
+
+  get holdsWriteReply(): boolean {
+    return this.#out.holdsWriteReply;
+  }
+
   /** For a Redis replica: sends `bytes` once all earlier replies have left. Returns how many of them the socket took. */
   writeDirectly(bytes: Uint8Array): number {
     if (this.#closed || !this.#out.flush()) return 0;
@@ -407,6 +416,8 @@ export class ClientConnection implements WindowedInput {
 
   /** To be called periodically while replies are unsent. Reads on from a client that may not read before it has sent all. */
   checkUnreadOutput(nowMs: number): void {
+    // A socket reports free space only when a third of its buffer is free, so a slow reader would count as stalled.
+    if (this.#out.isBackedUp && this.#out.holdsWriteReply) this.#host.flushLater(this);
     this.checkOutputLimit();
     if (this.#closed || !this.#awaitsOutput || nowMs - this.client.lastActiveAtMs < unreadMsMin) return;
     const { memoryBudget } = this.#host;
@@ -433,7 +444,7 @@ export class ClientConnection implements WindowedInput {
   /** A pushed message has been written between the replies, and has to be flushed too. */
   messageWritten(): void {
     this.#host.flushLater(this);
-    const grownBytes = this.#out.sizeBytes - this.#recordedBytes;
+    const grownBytes = this.#out.sizeBytes + this.#out.heldMessageBytes - this.#recordedBytes;
     if (grownBytes < recordedBytesMin) return;
     this.#recordedBytes += grownBytes;
     if (this.#out.isFull) this.checkOutputLimit();
@@ -534,7 +545,7 @@ export class ClientConnection implements WindowedInput {
   isInactiveSince(sinceMs: number): boolean {
     const { lastActiveAtMs, wait } = this.client;
     if (lastActiveAtMs >= sinceMs) return false;
-    if (this.#out.isBackedUp || wait.isForOthers) return true;
+    if (this.#out.isBackedUp || (wait.isForOthers && !this.#out.isWithinReply)) return true;
     const wasHeld = this.#hold.isPaused || this.#resumedAtMs >= sinceMs;
     return this.#out.sizeBytes === 0 && !wasHeld && !this.isWaiting;
   }

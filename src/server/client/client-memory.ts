@@ -25,11 +25,19 @@ const limitBytesMin = 128 * 1024;
 /** What a smaller client leaves is mostly young garbage. */
 const droppedBytesMin = 256 * 1024;
 /** To close a smaller client would free next to nothing. */
-const closedBytesMin = 32 * 1024;
-/** A client that has neither sent nor taken a byte for so long is closed as soon as memory is short. */
+export const closedBytesMin: number = 32 * 1024;
+/** A client that has neither sent nor taken a byte for so long is stalled. */
 const stalledMs = 1000;
-/** Other clients are closed only once this share of the reserve is in use. */
-const activeReserveShare = 1 / 8;
+/**
+ * While memory is short, a client is closed once this share of the reserve is in use. The large reply of an active client may have taken all
+ * that was left. That of a write may have elements which are nowhere else, so its client is closed only to save the process.
+ */
+const closingShares = {
+  stalled: -Infinity,
+  active: 1 / 8,
+  stalledWriter: 1 / 4,
+  activeWriter: 1 / 2,
+} as const;
 
 /** The memory of all clients of one node. */
 export class ClientMemory {
@@ -69,27 +77,27 @@ export class ClientMemory {
   #relieve(): void {
     const { clients, clock, logger, memoryBudget, statistics } = this.#options;
     const stalledSinceMs = clock.monotonicMs() - stalledMs;
-    // The large reply of an active client may have taken all that was left.
-    const sparesActive = memoryBudget.usedReserveShare < activeReserveShare;
+    const { usedReserveShare } = memoryBudget;
     const large = [...clients.values()]
       .map((client) => holdingOf(client, client.connection.isInactiveSince(stalledSinceMs)))
       .filter(
-        ({ bytes, client, isStalled }) =>
-          bytes >= closedBytesMin && !client.noEvict && (isStalled || !sparesActive),
+        ({ bytes, client, share }) => bytes >= closedBytesMin && !client.noEvict && share <= usedReserveShare,
       )
-      .toSorted((one, other) => Number(other.isStalled) - Number(one.isStalled) || other.bytes - one.bytes);
+      .toSorted((one, other) => one.share - other.share || other.bytes - one.bytes);
     if (large.length === 0) return;
     memoryBudget.collectGarbage(true);
     if (!memoryBudget.isShort) return;
-    // More than enough, so that the next client is not closed a moment later.
-    let lackingBytes = memoryBudget.marginBytes * reserveShare - memoryBudget.spareBytes;
-    for (const { bytes, client } of large) {
+    const reserveBytes = memoryBudget.marginBytes * reserveShare;
+    let { spareBytes } = memoryBudget;
+    for (const { bytes, client, share } of large) {
+      // Others free more than enough, so that the next client is not closed a moment later.
+      if (spareBytes >= (client.connection.holdsWriteReply ? -share : 1) * reserveBytes) break;
       logger.warning(
         `Closing a client that holds ${humanBytes(bytes)}, because no memory is left: ${client.describe()}`,
       );
       statistics.evictedClients++;
       client.connection.close();
-      if ((lackingBytes -= bytes) <= 0) break;
+      spareBytes += bytes;
     }
     memoryBudget.collectGarbage(true);
   }
@@ -133,14 +141,20 @@ export class ClientMemory {
 interface Holding {
   readonly client: Client;
   readonly bytes: number;
-  readonly isStalled: boolean;
+  /** One of `closingShares`. */
+  readonly share: number;
 }
 
 /** What closing the client would free. The input of an active client is limited by the window, unless the client is blocked. */
 function holdingOf(client: Client, isStalled: boolean): Holding {
   const { inbox, outputBytes, transaction, wait } = client;
   const bufferedBytes = isStalled || wait.isForOthers ? totalBytesOf(client) : outputBytes;
-  return { client, isStalled, bytes: bufferedBytes + inbox.subscribedBytes + transaction.watchedBytes };
+  const { active, activeWriter, stalled, stalledWriter } = closingShares;
+  const [ifStalled, ifActive] = client.connection.holdsWriteReply
+    ? [stalledWriter, activeWriter]
+    : [stalled, active];
+  const share = isStalled ? ifStalled : ifActive;
+  return { client, share, bytes: bufferedBytes + inbox.subscribedBytes + transaction.watchedBytes };
 }
 
 /** `tot-mem` of CLIENT LIST. */

@@ -24,6 +24,9 @@ const stalled = { bytesMin: 256 * 1024, msMin: 30_000 } as const;
 /** What the buffers of 10,000 idle clients can take, twice. With less memory left, a client keeps no large one. */
 const keptBuffersBytes = 320 * 1024 * 1024;
 
+/** While a reply passes through in parts, the leader is paused above so many unsent bytes. */
+const partsBytesMax = stalled.bytesMin;
+
 type OutputHost = Pick<ClientHost, "memoryBudget" | "outputLimits" | "statistics">;
 
 /** Owned by one client; it sends nothing by itself. */
@@ -43,6 +46,10 @@ export class ClientOutput {
   keptBytes = 0;
   /** The socket has not taken all that it was last offered. */
   isBackedUp = false;
+  /** It may hold the large reply of a write, whose elements are nowhere else any more. */
+  holdsWriteReply = false;
+  /** Set while a reply is written in parts: the messages that wait for its end, and what is called after each flush. */
+  #parts: { readonly messages: ReplyBuffer; readonly flushed: () => void } | null = null;
   #aside: ReplyBuffer | null = null;
   #mode: ReplyMode = "on";
   #errorsCounted = 0;
@@ -113,7 +120,38 @@ export class ClientOutput {
 
   /** So much is unsent that the client's commands must wait. */
   get isFull(): boolean {
-    return this.#isTooMuch(this.#buffer.sizeBytes);
+    const { sizeBytes } = this.#buffer;
+    return this.#isTooMuch(sizeBytes) || (this.#parts !== null && sizeBytes > partsBytesMax);
+  }
+
+  /** The last reply in the buffer is incomplete. */
+  get isWithinReply(): boolean {
+    return this.#parts !== null;
+  }
+
+  /** Of the messages that wait for the end of that reply. */
+  get heldMessageBytes(): number {
+    return this.#parts?.messages.sizeBytes ?? 0;
+  }
+
+  /** `appendPart` gets the parts of a write's reply from now on. Does nothing if that has begun. */
+  beginParts(flushed: () => void): void {
+    this.#parts ??= { messages: new ReplyBuffer(Infinity), flushed };
+    this.holdsWriteReply = true;
+  }
+
+  endParts(): void {
+    const messages = this.#parts?.messages;
+    this.#parts = null;
+    if (messages === undefined || this.#dropped) return;
+    this.#earlierBytes += messages.sizeBytes;
+    this.#buffer.appendBuffer(messages);
+  }
+
+  /** Takes over the large reply in `other` without a copy, and leaves that empty. */
+  appendWhole(other: ReplyBuffer): void {
+    const whole = other.detach();
+    if (this.reply === this.#buffer) this.#buffer.appendBuffer(whole);
   }
 
   /** The same for `keptBytes`. */
@@ -155,6 +193,7 @@ export class ClientOutput {
   /** Adds a message that is encoded already; its bytes must not change. */
   appendMessage(encoded: Uint8Array): void {
     if (this.#dropped) return;
+    if (this.#parts !== null) return this.#parts.messages.appendRaw(encoded);
     this.#buffer.appendRaw(encoded);
     this.#earlierBytes += encoded.length;
   }
@@ -191,6 +230,8 @@ export class ClientOutput {
     this.#earlierBytes = this.#buffer.sizeBytes;
     if (sent) this.#limit.clear();
     if (sent && this.#memory.spareBytes < keptBuffersBytes) this.#buffer.freeIfEmpty();
+    if (this.#parts !== null) this.#parts.flushed();
+    else if (sent && this.keptBytes === 0) this.holdsWriteReply = false;
     return sent;
   }
 
@@ -203,8 +244,9 @@ export class ClientOutput {
   isOverLimit(clientClass: ClientClass, nowMs: number, activeAtMs: number): boolean {
     const { sizeBytes } = this.#buffer;
     const isStalled = sizeBytes >= stalled.bytesMin && nowMs - activeAtMs >= stalled.msMin;
-    if (isStalled && this.#memory.spareBytes < this.#memory.marginBytes) return true;
-    return this.#limit.isExceeded(clientClass, sizeBytes, nowMs);
+    // The leader holds the rest of an incomplete reply, and may be short of memory itself.
+    if (isStalled && (this.isWithinReply || this.#memory.spareBytes < this.#memory.marginBytes)) return true;
+    return this.#limit.isExceeded(clientClass, sizeBytes + this.heldMessageBytes, nowMs);
   }
 
   /** Replies go nowhere from now on. */
@@ -216,6 +258,7 @@ export class ClientOutput {
   /** Forgets the unsent replies. */
   discard(): void {
     this.#buffer.clear();
+    this.#parts = null;
   }
 
   #countError(text: string): void {

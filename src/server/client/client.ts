@@ -23,8 +23,9 @@ import type {
 } from "../../engine/ports/client-port.ts";
 import { newHandshake, type SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import { Transaction } from "../../engine/transactions/transaction.ts";
-import { type Author, Request, type Requester } from "../../engine/requests/request.ts";
+import { type Author, type ReplyOutlet, Request, type Requester } from "../../engine/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
+import type { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { encodeRequests } from "../../resp/request-encoder.ts";
 import type { ReplicaLink } from "../replicas/replica-link.ts";
 import { Account } from "./account.ts";
@@ -34,6 +35,8 @@ import { ClientConnection } from "./client-connection.ts";
 import { ClientAccess } from "./client-access.ts";
 import type { ClientHost } from "./client-host.ts";
 import { LinkOfClient } from "./client-link.ts";
+import { closedBytesMin } from "./client-memory.ts";
+import { ClientOutlet } from "./client-outlet.ts";
 import { ClientOutput } from "./client-output.ts";
 import { ClientWait } from "./client-wait.ts";
 import { describeClient } from "./describe-client.ts";
@@ -362,6 +365,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
   answered(request: Request, isCurrent = true): void {
     if (this.queue.writesAside) return this.#keep(request, this.#out.aside.takeAll(), true);
     this.connection.pace.answered(request.tookMs, this.#out.newBytes);
+    this.replyCame(request, this.#out.newBytes);
     this.account.answered(request);
     this.inbox.answered(request, isCurrent);
     this.#finished(request);
@@ -370,10 +374,31 @@ export class Client implements ClientPort, QueueOwner, Requester {
   answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void {
     if (this.queue.writesAside) return this.#keep(request, lastingCopyOf(asBytes(encodedReply)), false);
     this.connection.pace.answered(request.tookMs, encodedReply.length);
+    this.replyCame(request, encodedReply.length);
     this.wait.replied(request, encodedReply, this.protocol);
     this.account.ranElsewhere(request, this.#out.appendEncoded(encodedReply));
     this.inbox.answered(request, false);
     this.#finished(request);
+  }
+
+  outletFor(request: Request, flushed: () => void): ReplyOutlet | "later" {
+    return this.queue.front === request ? this.newOutlet(flushed) : "later";
+  }
+
+  /** For the reply that is next in order. */
+  newOutlet(flushed: () => void): ReplyOutlet {
+    return new ClientOutlet(this.connection, this.#out, flushed);
+  }
+
+  /** Moves the reply to `request`, which is next in order, out of `buffer`. */
+  passWhole(request: Request, buffer: ReplyBuffer): void {
+    this.replyCame(request, buffer.sizeBytes);
+    this.#out.appendWhole(buffer);
+  }
+
+  /** A reply of `sizeBytes` to `request` is about to be written or kept. */
+  replyCame({ isWrite }: Request, sizeBytes: number): void {
+    if (isWrite && sizeBytes >= closedBytesMin) this.#out.holdsWriteReply = true;
   }
 
   /** Writes the reply that a place has kept. */
@@ -420,7 +445,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
   }
 
   get outputBytes(): number {
-    return this.#out.sizeBytes + this.#out.keptBytes;
+    return this.#out.sizeBytes + this.#out.keptBytes + this.#out.heldMessageBytes;
   }
 
   /** The buffer that replies are written into, and the most that a flush has found waiting. */
@@ -452,6 +477,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
   #keep(request: Request, encoded: Uint8Array, isFromHere: boolean): void {
     if (this.isClosed) return request.release();
     this.queue.keep(request, keptPlace(this, request, encoded, isFromHere));
+    this.replyCame(request, encoded.length);
     this.countKept(encoded.length);
   }
 

@@ -1,9 +1,12 @@
 // The requester of one client's commands in one shard. It passes every event on to the client's queues (shard-queues.ts).
 
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
-import type { Author, Request, Requester } from "../../engine/requests/request.ts";
+import type { Author, ReplyOutlet, Request, Requester } from "../../engine/requests/request.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { ShardQueues } from "./shard-queues.ts";
+
+/** From this size on, a reply of this node is not joined if it can be moved to the output. */
+const movedBytesMin = 1024 * 1024;
 
 /** Acts as the client in one shard. */
 export class ShardQueue implements Requester {
@@ -56,7 +59,14 @@ export class ShardQueue implements Requester {
   }
 
   answered(sent: Request): void {
+    const isMoved = this.reply.sizeBytes >= movedBytesMin && this.#queues.turnOf(sent) === "now";
+    if (isMoved) this.#queues.client.passWhole(sent, this.reply);
     this.#queues.answered(sent, this.reply.takeAll());
+  }
+
+  outletFor(sent: Request, flushed: () => void): ReplyOutlet | "later" | null {
+    const turn = this.#queues.turnOf(sent);
+    return turn === "now" ? this.#queues.client.newOutlet(flushed) : turn;
   }
 
   answeredByLeader(sent: Request, encoded: Uint8Array | ByteRange): void {

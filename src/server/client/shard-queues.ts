@@ -375,6 +375,15 @@ export class ShardQueues {
     );
   }
 
+  /** When the reply to `sent` can go straight to the output. Null if it has to be kept whole. */
+  turnOf(sent: Request): "now" | "later" | null {
+    const place = this.#placeOf.get(sent);
+    if (place?.asker !== this.client || this.isClosed) return null;
+    // A returned command is resent only when all others have been answered.
+    if (this.client.queue.front !== place) return this.isStalled ? null : "later";
+    return this.waitsForMessages(place) ? "later" : "now";
+  }
+
   returned(sent: Request): void {
     const place = this.#placeOf.get(sent);
     if (place === undefined) return;
@@ -398,6 +407,7 @@ export class ShardQueues {
 
   #answer(place: ShardPlace, encoded: Uint8Array): void {
     this.#placeOf.delete(place.sent);
+    this.client.replyCame(place.request, encoded.length);
     // The oldest reply is delivered before the buffer is reused, so it needs no copy.
     place.answer =
       this.client.queue.front === place && !this.client.inbox.subscriber.isActive
@@ -553,13 +563,14 @@ export class ShardQueues {
   }
 
   /** A subscriber must not see a write on another shard before a message that was published earlier. True if the answer has to wait. */
-  waitsForMessages({ hasMessages, isFromHere }: ShardPlace): boolean {
+  waitsForMessages(oldest: ShardPlace): boolean {
+    const { hasMessages, isFromHere } = oldest;
     const { crossShard } = this.#options.node;
     if (this.#awaitsMessages) return true;
     if (!this.#isOrdered || hasMessages || isFromHere || crossShard === null) return false;
     if (!this.client.inbox.subscriber.isActive) return false;
     this.#awaitsMessages = true;
-    for (const place of this.#places) place.hasMessages = place.answer !== null;
+    for (const place of this.#places) place.hasMessages = place === oldest || place.answer !== null;
     crossShard.messages.afterDelivery(() => {
       this.#awaitsMessages = false;
       this.#deliver();

@@ -32,6 +32,7 @@ export class ReplyJson implements BodyFormat {
   readonly heldBytes: number;
   /** The last reply that was begun is written as an error. */
   isError = false;
+  isBroken = false;
   readonly #encoding: Encoding;
   readonly #isArray: boolean;
   readonly #commandCount: number;
@@ -46,6 +47,8 @@ export class ReplyJson implements BodyFormat {
   readonly #forms: ReplyForm[] = [];
   #nextForm: ReplyForm = "result";
   #statusText = "";
+  /** How far the inspection is: between two replies, within one, or within one that has its place in `#forms` already. */
+  #inspection: "between" | "within" | "begun" = "between";
 
   readonly #tokens = new ReplyTokens();
   #writtenCount = 0;
@@ -81,6 +84,7 @@ export class ReplyJson implements BodyFormat {
     const tokens = this.#inspected;
     const isBase64 = this.#encoding === "base64";
     const mayBeInvalid = !isBase64 && (this.#utf8.isInCharacter || !isAscii(chunk));
+    if (chunk.length > 0 && this.#inspection === "between") this.#inspection = "within";
     for (tokens.offset = 0; tokens.next(chunk);) {
       const { kind, from, to } = tokens;
       if (!isBase64 && (kind === "bulk" || kind === "simple")) {
@@ -88,12 +92,26 @@ export class ReplyJson implements BodyFormat {
         if (tokens.isLastPart && !this.#utf8.end()) this.#nextForm = "not-utf8";
       } else if (kind === "simple" && tokens.depth === 0 && this.#statusText.length <= 2)
         this.#statusText += chunk.latin1Slice(from, to);
+      if (this.#inspection === "begun" && this.#nextForm === "not-utf8")
+        this.isBroken ||= this.#forms.at(-1) === "result";
       if (!tokens.endsReply) continue;
-      const isError = kind === "error" && tokens.depth === 0;
-      this.#forms.push(isError ? "error" : this.#statusText === "OK" ? "ok" : this.#nextForm);
+      if (this.#inspection !== "begun")
+        this.#forms.push(this.#statusText === "OK" ? "ok" : this.#inspectedForm);
+      this.#inspection = tokens.offset < chunk.length ? "within" : "between";
       this.#nextForm = "result";
       this.#statusText = "";
     }
+  }
+
+  beginEarly(): void {
+    if (this.#inspection !== "within") return;
+    this.#inspection = "begun";
+    this.#forms.push(this.#inspectedForm);
+  }
+
+  get #inspectedForm(): ReplyForm {
+    const { depth, kind } = this.#inspected;
+    return kind === "error" && depth === 0 ? "error" : this.#nextForm;
   }
 
   encode(chunk: Buffer): number {

@@ -79,6 +79,11 @@ export class RequestClient implements ClientSocket {
     return this.#client?.connection.isOutputFull === true;
   }
 
+  /** The last reply arrives in parts, and its rest comes only as these are taken. */
+  get isWithinReply(): boolean {
+    return this.#client?.connection.isWithinReply === true;
+  }
+
   /** Its user needs no password. */
   get hasNoPassword(): boolean {
     return this.#server.access.user(this.#client?.user ?? defaultUserName)?.needsNoPassword === true;

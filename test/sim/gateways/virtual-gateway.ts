@@ -8,7 +8,7 @@ import { applyRole } from "../../../src/config/gateway-role.ts";
 import { applyStandalone } from "../../../src/config/standalone.ts";
 import { GatewayAssembly } from "../../../src/process/gateway-assembly.ts";
 import type { Station } from "../world/virtual-network.ts";
-import { adopt, loadSettings, type Settings, virtualHost } from "../world/virtual-process.ts";
+import { adopt, loadSettings, type Settings, virtualBudget, virtualHost } from "../world/virtual-process.ts";
 import { MachineClocks, VirtualClock } from "../world/virtual-time.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 
@@ -22,6 +22,8 @@ export interface VirtualGatewayOptions {
 export class VirtualGateway implements Station {
   readonly name: string;
   readonly busyMs = 0;
+  /** As of a `VirtualMachine`. The process itself takes none. */
+  readonly memory = { limitBytes: Infinity, otherBytes: 0 };
   readonly serving: GatewayAssembly;
   readonly #world: VirtualWorld;
   #isAlive = true;
@@ -37,11 +39,13 @@ export class VirtualGateway implements Station {
     loadSettings(config, { role: "gateway", ...settings });
     const error = applyRole(config) ?? applyStandalone(config);
     assert(error === null, `the options of a gateway to be accepted: ${error}`);
+    const clock = new VirtualClock(time, this, Object.assign(new MachineClocks(time), { wallOffsetMs }));
     this.serving = new GatewayAssembly({
       ...virtualHost,
       config,
       configFile: null,
-      clock: new VirtualClock(time, this, Object.assign(new MachineClocks(time), { wallOffsetMs })),
+      clock,
+      memoryBudget: virtualBudget({ clock, config, memory: this.memory, processBytes: () => 0 }),
       logger: world.loggerOf(name),
       random: new SeededRandom(world.random.uint32()),
       network: network.of(this),

@@ -186,19 +186,7 @@ export class VirtualProcess implements Station {
   #memoryBudget(): MemoryBudget {
     const { memory } = this.#options;
     const processBytes = (): number => this.node.member?.replica.stateMachine.keyspace.residentBytes ?? 0;
-    const systemMemory = (): SystemMemory | null =>
-      memory.limitBytes === Infinity
-        ? null
-        : {
-            limitBytes: memory.limitBytes,
-            availableBytes: memory.limitBytes - memory.otherBytes - processBytes(),
-          };
-    return new MemoryBudget({
-      clock: this.clock,
-      gauge: { processBytes, systemMemory },
-      collectGarbage: () => undefined,
-      isOn: this.config.watch("oom-protection"),
-    });
+    return virtualBudget({ clock: this.clock, config: this.config, memory, processBytes });
   }
 
   /** Opens the directory as a second process does that is started by mistake; gives why it cannot, null if it can. */
@@ -384,4 +372,21 @@ export function loadSettings(config: Config, settings: Settings): void {
     const error = config.load(row.name, text, { kind: "flag", detail: `--${name}` });
     assert(error === null, `${name} ${text} to be taken: ${error}`);
   }
+}
+
+/** The budget of a process that takes `processBytes` of a machine's `memory`. */
+export function virtualBudget({ clock, config, memory, processBytes }): MemoryBudget {
+  const systemMemory = (): SystemMemory | null =>
+    memory.limitBytes === Infinity
+      ? null
+      : {
+          limitBytes: memory.limitBytes,
+          availableBytes: memory.limitBytes - memory.otherBytes - processBytes(),
+        };
+  return new MemoryBudget({
+    clock,
+    gauge: { processBytes, systemMemory },
+    collectGarbage: () => undefined,
+    isOn: config.watch("oom-protection"),
+  });
 }

@@ -94,6 +94,31 @@ test("ReplyJson writes what JSON.stringify does, wherever the replies are cut", 
   }
 });
 
+/** What a format makes of a reply whose first `count` bytes come before it has to begin. */
+function begunEarly(value, count) {
+  const buffer = new ReplyBuffer();
+  write(buffer, value);
+  const bytes = Buffer.from(buffer.takeAll());
+  const format = new ReplyJson([null], "utf-8", false);
+  for (const part of [bytes.subarray(0, count), bytes.subarray(count)]) {
+    format.inspect(part);
+    format.beginEarly();
+    if (format.isBroken) return "broken";
+    expect([format.canBegin(false), format.encode(part)]).toEqual([true, part.length]);
+  }
+  expect(format.isComplete).toBeTrue();
+  return JSON.parse(format.output.take().toString());
+}
+
+test("ReplyJson begins a reply whose rest has yet to arrive, and breaks off if that is not UTF-8", () => {
+  for (let count = 1; count < 12; count++) {
+    for (const value of [["ab", [7, utf8("é")]], "a long text", { error: "ERR a long text" }])
+      expect(begunEarly(value, count)).toEqual(answerTo(value, "utf-8"));
+    expect(begunEarly(["ab", "\xff"], count)).toBe("broken");
+  }
+  expect(begunEarly(["\xff", "ab"], 12)).toEqual({ error: httpErrors.notUtf8 });
+});
+
 test("EventStream writes one line for each message, wherever the replies are cut", () => {
   for (let seed = 0; seed < sized({ quick: 200, long: 10_000 }); seed++) {
     const random = new SeededRandom(seed);

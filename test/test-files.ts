@@ -40,7 +40,7 @@ const largeScenarios = [
   "data/{checkpoints,tier-features,large-documents}",
   "cross-shard/{keyless,search}",
   "unattended/witness-size",
-  "faults/{out-of-memory,memory-left,eviction,maxmemory}",
+  "faults/{out-of-memory,memory-left,large-replies,eviction,maxmemory}",
   "cluster/upgrade-pipelines",
 ];
 

@@ -38,7 +38,7 @@ import { blockingFiguresOf, figuresOf } from "./client/client-figures.ts";
 import { ClientMemory } from "./client/client-memory.ts";
 import type { ClientHost, Dispatcher } from "./client/client-host.ts";
 import { LeastDelay } from "./client/pace.ts";
-import { InputWindow } from "./client/input-window.ts";
+import { InputWindow, requestCopies } from "./client/input-window.ts";
 import type { MemoryBudget } from "../base/memory-budget.ts";
 import { ReusedContext } from "./client/local-context.ts";
 import { InnerCallLog } from "./metrics/inner-call-log.ts";
@@ -135,7 +135,11 @@ export class Server implements ServerPort, ClientHost {
     this.outputLimits = config.watch("client-output-buffer-limit");
     const queryBufferLimit = config.watch("client-query-buffer-limit");
     this.queryBufferBytesMax = () => Math.min(queryBufferLimit(), commandBytesMax);
-    this.inputWindow = new InputWindow(options.clock, options.memoryBudget);
+    this.inputWindow = new InputWindow(
+      options.clock,
+      options.memoryBudget,
+      requestCopies[this.isGateway ? "gateway" : "node"],
+    );
     this.#clientMemory = new ClientMemory({
       ...options,
       statistics: this.statistics,

@@ -40,7 +40,7 @@ import { ClientOutlet } from "./client-outlet.ts";
 import { ClientOutput } from "./client-output.ts";
 import { ClientWait } from "./client-wait.ts";
 import { describeClient } from "./describe-client.ts";
-import { freeInputBytes, requestCopies } from "./input-window.ts";
+import { freeInputBytes } from "./input-window.ts";
 import { Inbox } from "./inbox.ts";
 import { CommandQueue, type Place, type QueueOwner } from "./command-queue.ts";
 import { keptPlace, refusalPlace } from "./places.ts";
@@ -294,8 +294,8 @@ export class Client implements ClientPort, QueueOwner, Requester {
   /** The error reply to the next queued command if the open transaction has become too large for the memory that is left; else null. */
   transactionRefusal(): string | null {
     const { joinedBytes } = this.transaction;
-    const { memoryBudget } = this.#host;
-    const neededBytes = joinedBytes * (requestCopies - 1);
+    const { inputWindow, memoryBudget } = this.#host;
+    const neededBytes = joinedBytes * (inputWindow.copies - 1);
     if (
       joinedBytes < freeInputBytes ||
       neededBytes <= memoryBudget.spareBytes ||

@@ -40,11 +40,16 @@ type WindowClock = Pick<Clock, "after" | "endOfTurn" | "monotonicMs">;
 
 /** The reserve pays for a connection that has less in flight. */
 export const freeInputBytes = 64 * 1024;
-/** A request is read, joined, put into an entry or a frame, and stored or sent. */
-export const requestCopies = 4;
+/**
+ * A request is read and joined. A node also puts it into an entry, and stores that. A gateway sends it from the joined strings:
+ * 2.0 to 2.3 were measured there.
+ */
+export const requestCopies = { node: 4, gateway: 2.5 } as const;
 /** At 20 ms for a write, that is 400 MB a second. */
 const sentBytesMax = 8 * 1024 * 1024;
 const claimMs = 1000;
+/** A larger claim is not granted by an old measurement. An idle gateway may have none at all. */
+const measuredBytesMin = 8 * 1024 * 1024;
 /** With less than so many margins left, claims of complete requests end only when none has been answered for so long. */
 const tight = { margins: 4, silenceMs: 5000 } as const;
 /** Several claims get this share of what is left. A single one may get all. */
@@ -52,6 +57,8 @@ const sharedPart = 1 / 4;
 
 /** One for each server. All operations are O(1), and O(waiting connections) when a claim ends. */
 export class InputWindow {
+  /** One of `requestCopies`. */
+  readonly copies: number;
   readonly #clock: WindowClock;
   readonly #memory: MemoryBudget;
   readonly #claims = new Map<WindowedInput, Claim>();
@@ -64,7 +71,8 @@ export class InputWindow {
   #isOpening = false;
   #isScheduled = false;
 
-  constructor(clock: WindowClock, memory: MemoryBudget) {
+  constructor(clock: WindowClock, memory: MemoryBudget, copies: number) {
+    this.copies = copies;
     this.#clock = clock;
     this.#memory = memory;
   }
@@ -86,7 +94,7 @@ export class InputWindow {
     }
     const old = this.#claims.get(input);
     const heldBytes = arrivedBytes + wholeBytes + sentBytes;
-    const bytes = (expectedBytes + wholeBytes) * requestCopies;
+    const bytes = (expectedBytes + wholeBytes) * this.copies;
     const isKept = old !== undefined && bytes <= old.bytes && this.#memory.spareBytes >= 0;
     const isGranted = isKept || this.#grants(input, bytes - arrivedBytes, old?.bytes ?? 0);
     const sinceMs = isKept && sentBytes >= old.sentBytes ? old.sinceMs : this.#clock.monotonicMs();
@@ -104,6 +112,7 @@ export class InputWindow {
 
   #grants(input: WindowedInput, bytes: number, ownBytes: number): boolean {
     const memory = this.#memory;
+    if (bytes - ownBytes >= measuredBytesMin) memory.measure();
     const { spareBytes } = memory;
     const otherBytes = this.#claimedBytes - ownBytes;
     const isPlenty = otherBytes + bytes <= (spareBytes - memory.marginBytes) * sharedPart;
@@ -114,7 +123,7 @@ export class InputWindow {
     const { arrivedBytes, expectedBytes, sentBytes, unsentBytes } = input;
     if (expectedBytes < freeInputBytes || (spareBytes >= 0 && otherBytes + sentBytes + unsentBytes > 0))
       return false;
-    const neededBytes = expectedBytes * requestCopies;
+    const neededBytes = expectedBytes * this.copies;
     if (!memory.take(neededBytes - arrivedBytes))
       input.dropRequest(neededBytes, memory.spareBytes + arrivedBytes);
     return true;

@@ -2,6 +2,7 @@
 // waiting and refusing, and test/integration/faults/small-machines.test.ts shows the real memory.
 
 import { expect, test } from "bun:test";
+import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 
@@ -79,4 +80,11 @@ test("a request that stops arriving holds up others only for a moment", () => {
   stalled.sendBytes(Buffer.from(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${1.5 * megabyte}\r\nv`));
   world.run(100);
   expect(askAll(world, "n1", [[["SET", "other", "v".repeat(megabyte)]]])).toEqual([["OK"]]);
+});
+
+test("a gateway takes a request of a third of its memory, and refuses one of half", () => {
+  const world = new GatewayWorld({ settings: { standalone: "yes" } }).form();
+  world.addGateway().memory.limitBytes = 12 * megabyte;
+  const pipeline = [6, 4].map((megabytes) => ["SET", "large", "v".repeat(megabytes * megabyte)]);
+  expect(askAll(world.whole, "g1", [pipeline])).toEqual([[needsMemory, "OK"]]);
 });

@@ -87,7 +87,7 @@ test.each([
   h.allowance = free(4);
   expect(h.run(create)).not.toStartWith("(error)");
   const before = stateOf(h);
-  expect(h.run(add)).toBe(oom);
+  expect(h.run(add)).toStartWith("(error) OOM command ");
   expect(stateOf(h)).toEqual(before);
   h.allowance = free(45);
   expect(h.run(add)).not.toStartWith("(error)");

@@ -130,7 +130,7 @@ test("a change of a forked sketch copies only the pages that it touches", () => 
   const h = new CommandHarness();
   h.run("CMS.INITBYDIM k 100000 2");
   h.runArgs(kinds.cms[1]("k", numbers(3000)));
-  h.run("COPY k copy");
+  valueOf(h, "k").fork();
   h.run("CMS.INCRBY k a 1");
   expect([...valueOf(h, "k").counters.table.pages()].filter(({ holders }) => holders === 1)).toHaveLength(2);
 });

@@ -24,8 +24,9 @@ class Replica {
   #index = 0;
   nowMs = 1000;
 
-  constructor(limitMegabytes, evicts = "none") {
+  constructor(limitMegabytes, evicts = "none", level = null) {
     this.#use(new Keyspace(databaseCount));
+    if (level !== null) this.#execution.setLevel(level);
     this.one(`RAFT.LIMITS ${limitMegabytes * megabyte} ${evicts} 5000000000`);
   }
 
@@ -105,24 +106,38 @@ describe("without eviction", () => {
     [10, 64],
     [400, 400],
   ])("with a limit of %d MB a script grows the data to %d MB and no further", (limit, expected) => {
-    const node = new Replica(limit);
-    const script = `for i = 1, 1000 do redis.call('SETBIT', 'k' .. i, ${8 * 8 * megabyte - 1}, 1) end`;
-    expect(node.one(["EVAL", script, "0"])).toStartWith(oom);
-    expect(Math.round(node.usedMegabytes)).toBe(expected);
+    const script = `for i = 1, ARGV[1] do redis.call('SETBIT', 'k' .. i, ${8 * 8 * megabyte - 1}, 1) end`;
+    const [node, older] = [new Replica(limit), new Replica(limit, "none", 19)];
+    expect(older.one(["EVAL", script, "0", "1000"])).toStartWith(oom);
+    expect(Math.round(older.usedMegabytes)).toBe(expected);
+    expect(node.one(["EVAL", script, "0", String(expected / 8 + 1)])).toStartWith(oom);
+    expect(node.one("DBSIZE")).toBe("(integer) 0");
+    expect(node.one(["EVAL", script, "0", String(expected / 8)])).toBe("(nil)");
   });
 
-  test("a transaction that has used its allowance may still delete, and then write", () => {
-    const replies = new Replica(10).one(exec([grow("a", 70), "SET b 1", "DEL a", "SET b 1"]));
+  test("a transaction that has used its allowance may still delete, and is aborted if it adds data", () => {
+    const node = new Replica(10);
+    expect(node.one(exec([grow("a", 70), "SET b 1", "DEL a"]))).toMatch(/^\(error\) EXECABORT .*OOM/);
+    expect(node.one("DBSIZE")).toBe("(integer) 0");
+    expect(node.one(exec([grow("a", 70), "DEL a", "SET b 1"]))).toEndWith("3) OK");
+  });
+
+  test("at level 19, such a transaction is refused only the call", () => {
+    const replies = new Replica(10, "none", 19).one(exec([grow("a", 70), "SET b 1", "DEL a", "SET b 1"]));
     expect(replies.split("\n")).toEqual(["1) (integer) 0", `2) ${oom}`, "3) (integer) 1", "4) OK"]);
   });
 
   test("commands that grow the data without the flag denyoom are stopped as well", () => {
-    const node = new Replica(10);
+    const node = new Replica(10, "none", 19);
     node.one("XGROUP CREATE s g 0 MKSTREAM");
     const reads = times(3, (at) => `XREADGROUP GROUP g consumer${at} STREAMS s 0`);
     const replies = node.one(exec([grow("a", 70), ...reads, "XLEN s"]));
     expect(replies.split("\n").filter((line) => line.endsWith(oom))).toHaveLength(2);
     expect(replies).toEndWith("5) (integer) 0");
+    const newer = new Replica(10);
+    newer.one("XGROUP CREATE s g 0 MKSTREAM");
+    expect(newer.one(exec([grow("a", 70), ...reads]))).toStartWith("(error) EXECABORT ");
+    expect(newer.one("XINFO CONSUMERS s g")).toBe("(empty array)");
   });
 });
 

@@ -1,5 +1,6 @@
 // Members taken from either end of a sorted set: ZPOPMIN, ZPOPMAX, ZMPOP.
 
+import { encodedBytes } from "../../engine/limits/counting-reply.ts";
 import { removedMemberBytes } from "../costs/elements.ts";
 import { chargeElements, mustChargeRemoved } from "../../engine/limits/reply-charge.ts";
 import type { Arguments } from "../../base/argument-views.ts";
@@ -114,10 +115,14 @@ export function announcePop(
   const taken = Math.min(count, set.size);
   context.db.willChange(entry, taken * removedMemberBytes);
   if (taken === 0 || !mustChargeRemoved(context, set)) return;
-  chargeElements(context, (output) => {
-    const place = set.placeAt(end === "min" ? 0 : set.size - taken);
-    for (let left = taken; left > 0; left--, place.forward()) place.writeMember(output);
-  });
+  chargeElements(
+    context,
+    (output) => {
+      const place = set.placeAt(end === "min" ? 0 : set.size - taken);
+      for (let left = taken; left > 0; left--, place.forward()) place.writeMember(output);
+    },
+    encodedBytes.array + encodedBytes.other,
+  );
 }
 
 /** Answers up to `count` members from one end and removes them. */

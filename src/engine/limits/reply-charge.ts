@@ -7,9 +7,6 @@ import { BudgetError } from "../../base/budget.ts";
 import type { DataContext } from "../context.ts";
 import { encodedBytes } from "./counting-reply.ts";
 
-/** With the head of its array, and a score. */
-const elementBytes = encodedBytes.string + encodedBytes.other + encodedBytes.array;
-
 /** For `bytes` of stored data in the reply. */
 export function chargeReply({ attempts, room }: DataContext, bytes: number): void {
   const refusal = attempts.needsLimits ? room.addReply(bytes) : null;
@@ -35,8 +32,13 @@ export function mustChargeRemoved({ attempts, room }: DataContext, value: Collec
   return attempts.needsLimits && !room.admitsRemoved(value.dataBytes);
 }
 
-/** For the elements that `write` passes to its output. */
-export function chargeElements(context: DataContext, write: (output: TextOutput) => void): void {
+/** For the elements that `write` passes to its output, each with `besideBytes` more. */
+export function chargeElements(
+  context: DataContext,
+  write: (output: TextOutput) => void,
+  besideBytes: number = 0,
+): void {
+  const elementBytes = encodedBytes.string + besideBytes;
   let bytes = 0;
   write({
     bulk: (text) => void (bytes += text.length + elementBytes),

@@ -71,7 +71,7 @@ export class KeyRecords implements CollectionStore {
   readonly cold = new ColdRecords(this.rows, this.blocks, (row) => this.nameOf(row));
   /** The row whose object was asked for last; 0 if it is gone. An error of one of its pages does not know the key. */
   lastUsedRow = 0;
-  /** The row that is deleted next, if a savepoint keeps its record and its long text, and frees them later; otherwise 0. */
+  /** The row that is deleted next, if a savepoint keeps its record and frees that later; otherwise 0. */
   keptRow = 0;
   readonly #values: ValueObjects;
   readonly #objects: Objects<Value>;
@@ -252,11 +252,16 @@ export class KeyRecords implements CollectionStore {
     return this.#open.slotOfRow(this, row)?.value ?? copyOfPacked(this.blocks, record, kind);
   }
 
-  /** The value if it is a packed long text, valid until the key changes; null for any other. */
-  longTextOf(row: number): ByteRange | null {
+  /** The value if it is a packed long text, valid until the key changes, or with `isLent` until `giveBack`; null for any other. */
+  longTextOf(row: number, isLent: boolean = false): ByteRange | null {
     const record = this.rows.recordOf(row);
     if ((this.#headOf(record) & kindMask) !== longTextKind) return null;
-    return this.#packedTexts.bytesOf(this.#objectPlaceOf(record));
+    const place = this.#objectPlaceOf(record);
+    return isLent ? this.#packedTexts.lend(place) : this.#packedTexts.bytesOf(place);
+  }
+
+  giveBack(longText: ByteRange): void {
+    this.#packedTexts.giveBack(longText);
   }
 
   /** The value if it is an object, to be used and changed; null for any other. */
@@ -531,8 +536,7 @@ export class KeyRecords implements CollectionStore {
   #dropValue(row: number, record: number, kind: number): void {
     if (isPackedKind(kind)) this.#open.slotOfRow(this, row)?.detach();
     else if (kind === objectKind) this.#values.drop(this.#objectPlaceOf(record));
-    else if (kind === longTextKind)
-      this.#packedTexts.delete(this.#objectPlaceOf(record), row === this.keptRow);
+    else if (kind === longTextKind) this.#packedTexts.delete(this.#objectPlaceOf(record));
     else if (kind === coldKind) this.cold.drop(row, record);
   }
 

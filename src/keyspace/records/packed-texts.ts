@@ -9,6 +9,8 @@ import { Objects } from "./objects.ts";
 /** The long strings of one database, by number. */
 export class PackedTexts {
   readonly #buffers = new Objects<Buffer>({ sizeOf: (bytes) => bytes.length });
+  /** Those of them that a savepoint holds too. */
+  readonly #lent = new Set<Buffer>();
 
   /** The sum of their lengths. */
   get totalBytes(): number {
@@ -24,10 +26,10 @@ export class PackedTexts {
     return at;
   }
 
-  /** Overwrites a text with another of the same length. Returns false, and changes nothing, if the lengths differ. */
+  /** Overwrites a text with another of the same length. Returns false, and changes nothing, if the lengths differ or the text is lent. */
   overwrite(at: number, text: ByteString): boolean {
     const bytes = this.#buffers.get(at);
-    if (bytes.length !== text.length) return false;
+    if (bytes.length !== text.length || this.#lent.has(bytes)) return false;
     writeBytes(bytes, 0, text);
     return true;
   }
@@ -52,10 +54,20 @@ export class PackedTexts {
     output.bulkSlice(bytes, 0, bytes.length);
   }
 
-  /** With `isKept`, whoever has its `bytesOf` frees them. */
-  delete(at: number, isKept: boolean = false): void {
+  /** As `bytesOf`, and valid until `giveBack`. */
+  lend(at: number): ByteRange {
+    this.#lent.add(this.#buffers.get(at));
+    return this.bytesOf(at);
+  }
+
+  /** Frees the bytes if their text has been deleted. */
+  giveBack({ bytes }: ByteRange): void {
+    if (!this.#lent.delete(bytes)) freeBytes(bytes);
+  }
+
+  delete(at: number): void {
     const bytes = this.#buffers.delete(at);
-    if (!isKept) freeBytes(bytes);
+    if (!this.#lent.delete(bytes)) freeBytes(bytes);
   }
 
   /** See `Objects.discard`. */

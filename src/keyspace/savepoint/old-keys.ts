@@ -73,7 +73,7 @@ export class OldKeys {
     const head = records.blocks.wordOf(rows.recordOf(row), 1);
     const stored = keys.tiered === null ? null : this.#coldCopyOf(keys, entry);
     const held = stored ?? (hasOwnValue(head) && !isStale ? null : heldValueOf(keys, entry, isRemoved));
-    // Reading a long text may have changed the record.
+    // Opening a packed collection may have changed the record.
     const record = rows.recordOf(row);
     const keepsRecord = isRemoved && stored === null;
     const wordCount = keepsRecord ? 0 : (lengthOfRecord(head) + 3) >>> 2;
@@ -132,7 +132,7 @@ export class OldKeys {
   readonly #free = ({ held, keys, record }: Item): void => {
     if (record !== 0) keys.records.blocks.free(record);
     if (held === null || typeof held !== "object") return;
-    if (held instanceof ByteRange) freeBytes(held.bytes);
+    if (held instanceof ByteRange) keys.records.giveBack(held);
     else if (!isCold(held)) this.#open.drop(held);
     else if (!isLost(held)) keys.tiered!.dropped(held);
   };
@@ -184,7 +184,7 @@ export class OldKeys {
 function heldValueOf({ records, tiered }: KeyStore, entry: KeyEntry, isRemoved: boolean): Held {
   const { cold, row } = entry;
   if (cold !== null) return (isLost(cold) || tiered!.addUser(cold), cold);
-  const own = isRemoved ? (records.longTextOf(row) ?? records.seenObjectOf(row)) : null;
+  const own = records.longTextOf(row, true) ?? (isRemoved ? records.seenObjectOf(row) : null);
   const held = own ?? forkOf(records.valueOf(row));
   if (typeof held === "object" && !(held instanceof ByteRange)) held.holders++;
   return held;

@@ -58,12 +58,14 @@ describe("an endless SCAN loop", () => {
 
   test.each(["*", "none"])("with MATCH %s is stopped after few rounds", (pattern) => {
     const harness = harnessWithSteps(3_000_000, keys);
+    // The count of rounds is there only where a stopped script is not rolled back.
+    harness.keyspace.level = 19;
     expect(harness.runArgs(["EVAL", script, "0", pattern])).toContain("(script-max-steps)");
     expect(Number(JSON.parse(harness.run("GET rounds")))).toBeGreaterThan(15);
   });
 });
 
-test("a script is stopped in place of a call that it cannot afford", () => {
+test("a script is stopped in place of a call that it cannot afford, and rolled back", () => {
   const list = ["RPUSH", "list", ...range(10_000, String)];
   const gets = range(100, () => ["GET", "weight:*"]);
   const script =
@@ -72,7 +74,7 @@ test("a script is stopped in place of a call that it cannot afford", () => {
   const reply = harness.runArgs(["EVAL", script, "0", "SORT", "list", ...gets, "STORE", "sorted"]);
   expect(reply).toContain("(script-max-steps)");
   expect(["before", "sorted", "after"].map((key) => harness.keyspace.db(0).peek(key) !== undefined)).toEqual([
-    true,
+    false,
     false,
     false,
   ]);
@@ -136,7 +138,7 @@ describe("outside scripts, a logged command that would take hours", () => {
     expect(harness.runArgs(args)).toBe(refusal);
   });
 
-  test("is refused within a transaction, whose other commands run", () => {
+  test("aborts its transaction; at level 19 the other commands run", () => {
     const calls = [
       ["INCR", "n"],
       ["KEYS", `*${"x".repeat(100_000)}y`],
@@ -147,6 +149,9 @@ describe("outside scripts, a logged command that would take hours", () => {
       calls.map((call) => ({ dbIndex: 0, args: call })),
       true,
     );
+    expect(harness.runArgs(args)).toStartWith("(error) EXECABORT ");
+    expect(harness.run("GET n")).toBe("(nil)");
+    harness.keyspace.level = 19;
     expect(harness.runArgs(args)).toBe(`1) (integer) 1\n2) ${refusal}\n3) (integer) 2`);
   });
 

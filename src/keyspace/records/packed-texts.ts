@@ -10,7 +10,7 @@ import { Objects } from "./objects.ts";
 export class PackedTexts {
   readonly #buffers = new Objects<Buffer>({ sizeOf: (bytes) => bytes.length });
   /** Those of them that a savepoint holds too. */
-  readonly #lent = new Set<Buffer>();
+  readonly #lent = new Set<Uint8Array>();
 
   /** The sum of their lengths. */
   get totalBytes(): number {

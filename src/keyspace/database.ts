@@ -13,7 +13,7 @@ import { HashValue } from "../values/hash/hash-value.ts";
 import type { KeyChange } from "./change-events.ts";
 import { KeysFork } from "./snapshots/keys-fork.ts";
 import { KeyEntry, type StoredKey } from "./key-entry.ts";
-import { copiedPageBytes } from "./savepoint/kept-sizes.ts";
+import { expiredFieldBytes } from "./savepoint/kept-sizes.ts";
 import { KeyListing } from "./table/key-listing.ts";
 import { KeyStore } from "./table/key-store.ts";
 import type { KeyspaceCounters } from "./keyspace-counters.ts";
@@ -27,13 +27,10 @@ import { type ColdValue, isLost, lostValue } from "./records/cold-records.ts";
 import type { Tier } from "./tier/tier.ts";
 import type { TieredKeys } from "./tier/tiered-keys.ts";
 import type { LabelIndex } from "./table/label-index.ts";
-import { announceCopy } from "../values/pages/before-copy.ts";
 import { formOfType } from "../values/table.ts";
 
 /** Smaller databases are in the processor's cache anyway. */
 const lookAheadSizeMin = 5000;
-/** What the removal of a field and its expiry time copies for a savepoint. */
-const expiredFieldPages = 8;
 
 export class Database {
   readonly index: number;
@@ -360,25 +357,17 @@ export class Database {
 
   /** Null unless the key exists, and its value is cold or may have cold pages. */
   tieredValueOf(key: ByteString): ColdValue | Forkable | null {
-    const { records, table, tiered } = this.#keys;
-    if (tiered === null || tiered.coldCount + tiered.tier.pages.coldCount === 0) return null;
-    const row = table.rowOf(key);
-    const object = records.seenObjectOf(row);
-    if (object === null) return records.cold.lostRows.has(row) ? null : records.cold.of(row);
-    return object.pagedBytes > 0 && tiered.tier.pages.coldCount > 0 ? object : null;
+    return this.#keys.tieredValueOf(key);
   }
 
   /** Loads the value of a key if it is cold. To be called between commands. */
   loadValue(key: string): void {
-    const { records, table } = this.#keys;
-    const row = table.rowOf(key);
-    if (records.cold.of(row) !== null) records.cold.loaded(row);
+    this.#keys.loadValue(key);
   }
 
   /** The stored keys whose values are lost, oldest first. */
   get lostEntries(): KeyEntry[] {
-    const entries = Array.from(this.#keys.records.cold.lostRows, (row) => this.#keys.entryOf(row));
-    return entries.sort((a, b) => a.sequence - b.sequence);
+    return this.#keys.lostEntries;
   }
 
   get lostCount(): number {
@@ -387,8 +376,7 @@ export class Database {
 
   /** See `KeyRecords.lastUsedRow`. */
   get lastUsedKey(): string | null {
-    const { records } = this.#keys;
-    return records.lastUsedRow === 0 ? null : records.nameOf(records.lastUsedRow);
+    return this.#keys.lastUsedKey;
   }
 
   /** Gives the key a lost value of its type, without reading anything. A missing key is created as a string. */
@@ -447,21 +435,11 @@ export class Database {
    * `lastSequence`. False when its name is stored already.
    */
   restore(stored: StoredKey, accessedMs: number, cold: ColdValue | null = null): boolean {
-    const keys = this.#keys;
-    const { key, value, expireAtMs } = stored;
-    if (keys.table.rowOf(key) !== 0) return false;
+    if (this.#keys.table.rowOf(stored.key) !== 0) return false;
     this.#lastSequence = stored.sequence;
     this.#markUsed();
-    const row = keys.rows.add(stored.version, stored.sequence, accessedMs);
-    if (cold === null) {
-      keys.place(row, key, value, true);
-      keys.records.packText(row);
-    } else keys.placeCold(row, key, cold);
     this.#timeline.mayHaveLostKeys ||= isLost(cold);
-    if (stored.rawEncoded) keys.records.setRaw(row, true);
-    if (expireAtMs !== 0) keys.deadlines.push(row, expireAtMs);
-    if (typeof value === "object") keys.hashExpiries.update(new KeyEntry(keys, row, key));
-    keys.records.measure();
+    this.#keys.restore(stored, accessedMs, cold);
     return true;
   }
 
@@ -481,24 +459,18 @@ export class Database {
 
   /** The name of the key that `dropEarliest` would free or change; null for none. */
   earliestKey(sparesKeys = false): string | null {
-    const { deadlines, hashExpiries } = this.#keys;
-    if (sparesKeys || hashExpiries.firstMs < deadlines.firstMs) return hashExpiries.first?.key ?? null;
-    return deadlines.size === 0 ? null : this.#keys.entryOf(deadlines.rowAt(0)).key;
+    return this.#keys.earliestKey(sparesKeys);
   }
 
   /** Whether the key or one of its fields has a deadline in (clock, nowMs], or one that has come but is not freed yet. */
   expiresBy(key: ByteString, nowMs: number): boolean {
     const entry = this.peek(key);
-    if (entry === undefined) return false;
-    if (this.#keys.hasExpiry(entry.row) && entry.expireAtMs <= nowMs) return true;
-    const { hashExpiries } = this.#keys;
-    return hashExpiries.size > 0 && (hashExpiries.fieldsOf(entry.row)?.earliestMs ?? Infinity) <= nowMs;
+    return entry !== undefined && this.#keys.expiresBy(entry.row, nowMs);
   }
 
   /** The field of a stored hash whose expiry time has that rank, from 0; null if there is none. */
   fieldExpiryAt(key: string, rank: number): { readonly name: string; readonly atMs: number } | null {
-    const row = this.#keys.hashExpiries.size === 0 ? 0 : this.#keys.table.rowOf(key);
-    return row === 0 ? null : (this.#keys.hashExpiries.fieldsOf(row)?.at(rank) ?? null);
+    return this.#keys.fieldExpiryAt(key, rank);
   }
 
   /** To be called before the value of `entry` becomes that of another key: what the database keeps about it ends here. */
@@ -548,10 +520,8 @@ export class Database {
 
   /** To be called before anything about `entry` changes. With `isRemoved`, the key is deleted next. */
   #keep(entry: KeyEntry, isRemoved: boolean = false): void {
-    const keys = this.#keys;
-    if (keys.forks.length > 0) announceCopy();
-    for (let at = 0, { forks } = keys; at < forks.length; at++) forks[at]!.keep(entry);
-    this.#timeline.savepoint?.keep(keys, this.#lastSequence, entry, isRemoved);
+    this.#keys.keepForForks(entry);
+    this.#timeline.savepoint?.keep(this.#keys, this.#lastSequence, entry, isRemoved);
   }
 
   /** As `#keep`, for a key that a command has found in order to change it. */
@@ -561,9 +531,8 @@ export class Database {
   }
 
   #checkKept(entry: KeyEntry): void {
-    const keys = this.#keys;
-    for (let at = 0; at < keys.forks.length; at++) keys.forks[at]!.checkKept(entry);
-    this.#timeline.savepoint?.changed(keys, this.#lastSequence, entry);
+    this.#keys.checkKeptForForks(entry);
+    this.#timeline.savepoint?.changed(this.#keys, this.#lastSequence, entry);
   }
 
   #markUsed(): void {
@@ -601,7 +570,7 @@ export class Database {
     const hash = entry.object;
     if (!(hash instanceof HashValue) || hash.deadlines === null) return;
     if (this.#isReadLater) this.#keep(entry);
-    this.#timeline.savepoint?.sizes.copies(this.#keys, entry, expiredFieldPages * copiedPageBytes);
+    this.#timeline.savepoint?.sizes.copies(this.#keys, entry, expiredFieldBytes);
     const expiredField = hash.deadlines.earliestField;
     hash.delete(expiredField);
     this.changed(entry, { event: "hexpired", createdAs: null, expiredField });

@@ -14,6 +14,7 @@
 // Up to 16 chars a loop over the chars beats latin1Write (14 ns against 16 ns; 4 chars 5 ns against 18 ns), beyond them
 // latin1Write wins (32 chars: 18 ns against 48 ns).
 
+import { decimalDigits } from "../base/numbers/decimal-digits.ts";
 import { assert } from "../base/assert.ts";
 import { type ByteRange, writeBytes } from "../base/byte-range.ts";
 import { bufferOf, bytesOf } from "../base/byte-strings.ts";
@@ -584,17 +585,6 @@ function peekText(text: string, from: number, visit: (chunk: Buffer) => void): v
     visit(piece);
     freeBytes(piece);
   }
-}
-
-/** How many decimal digits a safe integer of 1 or more has. */
-function decimalDigits(value: number): number {
-  let digits = 1;
-  let bound = 10;
-  while (value >= bound) {
-    bound *= 10;
-    digits++;
-  }
-  return digits;
 }
 
 /** As Redis does it: those at the end are dropped, the others become spaces. */

@@ -71,8 +71,11 @@ test("RESTORE is charged for a value that is larger than its payload", () => {
 test("reads and pops of a large set need no memory by its size", () => {
   const h = harnessOf(large.set());
   h.allowance = full;
-  for (const line of ["SINTER k k", "SRANDMEMBER k 20000", "SSCAN k 0 COUNT 40000", "SPOP k 36000"])
+  for (const line of ["SINTER k k", "SRANDMEMBER k 20000", "SSCAN k 0 COUNT 40000", "SPOP k 18000"])
     expect(h.replyTo(line.split(" ")).kind, line).not.toBe("error");
+  expect(h.run("SPOP k 21999"), "a reply of more than a megabyte").toStartWith("(error) OOM command needs");
+  expect(h.run("SCARD k")).toBe(`(integer) ${size - 18_000}`);
+  expect(h.replyTo(["SPOP", "k", "21000"]).kind).not.toBe("error");
 });
 
 const items = range(3000, String);

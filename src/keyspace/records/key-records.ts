@@ -75,7 +75,7 @@ export class KeyRecords implements CollectionStore {
   keptRow = 0;
   readonly #values: ValueObjects;
   readonly #objects: Objects<Value>;
-  readonly #packedTexts = new PackedTexts();
+  readonly packedTexts = new PackedTexts();
   /** By row. */
   readonly #longNames = new LargeMap<number, string>();
   /** Rows of collections that can perhaps be packed. */
@@ -97,7 +97,7 @@ export class KeyRecords implements CollectionStore {
       this.#recordBytes +
       this.#open.grownBytesOf(this) +
       this.#objects.dataBytes +
-      this.#packedTexts.totalBytes +
+      this.packedTexts.totalBytes +
       this.cold.dataBytes
     );
   }
@@ -124,7 +124,7 @@ export class KeyRecords implements CollectionStore {
 
   /** What names and values take, but for objects. */
   get totalBytes(): number {
-    return this.blocks.totalBytes + this.#packedTexts.totalBytes;
+    return this.blocks.totalBytes + this.packedTexts.totalBytes;
   }
 
   /** See `Blocks.isScarce`; of names, values and rows. */
@@ -177,7 +177,7 @@ export class KeyRecords implements CollectionStore {
     if (typeof value === "number" || value.length < longTextBytesMin) return this.replace(row, value);
     const record = this.rows.recordOf(row);
     const isLongText = (this.#headOf(record) & kindMask) === longTextKind;
-    if (isLongText && this.#packedTexts.overwrite(this.#objectPlaceOf(record), value))
+    if (isLongText && this.packedTexts.overwrite(this.#objectPlaceOf(record), value))
       return this.setRaw(row, false);
     this.replace(row, value);
     this.packText(row);
@@ -191,7 +191,7 @@ export class KeyRecords implements CollectionStore {
     const value = this.#objects.get(place);
     if (typeof value !== "string" || value.length > copiedBytesMax) return;
     this.#objects.delete(place);
-    this.#point(record, longTextKind, this.#packedTexts.add(value));
+    this.#point(record, longTextKind, this.packedTexts.add(value));
   }
 
   /** Frees the record of a key that is gone. */
@@ -246,22 +246,18 @@ export class KeyRecords implements CollectionStore {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
     if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(this.#used(row, record)));
-    if (kind === longTextKind) return this.#packedTexts.textOf(this.#objectPlaceOf(record));
+    if (kind === longTextKind) return this.packedTexts.textOf(this.#objectPlaceOf(record));
     if (kind === coldKind) return this.cold.valuesFor(row).copyOf(row);
     if (!isPackedKind(kind)) return this.valueOf(row);
     return this.#open.slotOfRow(this, row)?.value ?? copyOfPacked(this.blocks, record, kind);
   }
 
-  /** The value if it is a packed long text, valid until the key changes, or with `isLent` until `giveBack`; null for any other. */
+  /** The value if it is a packed long text, valid until the key changes, or with `isLent` until `PackedTexts.giveBack`; null for any other. */
   longTextOf(row: number, isLent: boolean = false): ByteRange | null {
     const record = this.rows.recordOf(row);
     if ((this.#headOf(record) & kindMask) !== longTextKind) return null;
     const place = this.#objectPlaceOf(record);
-    return isLent ? this.#packedTexts.lend(place) : this.#packedTexts.bytesOf(place);
-  }
-
-  giveBack(longText: ByteRange): void {
-    this.#packedTexts.giveBack(longText);
+    return isLent ? this.packedTexts.lend(place) : this.packedTexts.bytesOf(place);
   }
 
   /** The value if it is an object, to be used and changed; null for any other. */
@@ -321,7 +317,7 @@ export class KeyRecords implements CollectionStore {
     const at = (record & placeMask) << 2;
     const head = this.blocks.words[record >>> placeBits]![at + 1]!;
     if ((head & kindMask) === longTextKind)
-      return this.#packedTexts.write(this.#objectPlaceOf(record), output);
+      return this.packedTexts.write(this.#objectPlaceOf(record), output);
     if ((head & kindMask) !== textKind) return this.#writeUnpackedString(row, output, isSeenOnly);
     const from = (at << 2) + headBytes + nameLengthOf(head);
     output.bulkSlice(this.blocks.bytes[record >>> placeBits]!, from, from + (head >>> textShift));
@@ -331,7 +327,7 @@ export class KeyRecords implements CollectionStore {
   stringLengthOf(row: number): number {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
-    if ((head & kindMask) === longTextKind) return this.#packedTexts.lengthOf(this.#objectPlaceOf(record));
+    if ((head & kindMask) === longTextKind) return this.packedTexts.lengthOf(this.#objectPlaceOf(record));
     if ((head & kindMask) === coldKind && !this.cold.lostRows.has(row)) return this.cold.of(row)!.dataBytes;
     return (head & kindMask) === textKind ? head >>> textShift : lengthOf(this.valueOf(row) as StringValue);
   }
@@ -451,7 +447,7 @@ export class KeyRecords implements CollectionStore {
 
   /** See `Blocks.discard`. */
   discard(countMax: number): boolean {
-    return this.blocks.discard(countMax) || this.#values.discard() || this.#packedTexts.discard();
+    return this.blocks.discard(countMax) || this.#values.discard() || this.packedTexts.discard();
   }
 
   /** A row has another number. */
@@ -496,7 +492,7 @@ export class KeyRecords implements CollectionStore {
       slot?.attach(this, row, textLength);
     } else if (value instanceof ByteRange) {
       words[at + 1] = longTextKind | name;
-      words[at + 2] = this.#packedTexts.add(value);
+      words[at + 2] = this.packedTexts.add(value);
     } else {
       words[at + 1] = (typeof value === "number" ? integerKind : objectKind) | name;
       if (typeof value === "number") this.blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
@@ -536,7 +532,7 @@ export class KeyRecords implements CollectionStore {
   #dropValue(row: number, record: number, kind: number): void {
     if (isPackedKind(kind)) this.#open.slotOfRow(this, row)?.detach();
     else if (kind === objectKind) this.#values.drop(this.#objectPlaceOf(record));
-    else if (kind === longTextKind) this.#packedTexts.delete(this.#objectPlaceOf(record));
+    else if (kind === longTextKind) this.packedTexts.delete(this.#objectPlaceOf(record));
     else if (kind === coldKind) this.cold.drop(row, record);
   }
 
@@ -549,8 +545,8 @@ export class KeyRecords implements CollectionStore {
 
   #unpackText(record: number): string {
     const place = this.#objectPlaceOf(record);
-    const text = this.#packedTexts.textOf(place);
-    this.#packedTexts.delete(place);
+    const text = this.packedTexts.textOf(place);
+    this.packedTexts.delete(place);
     this.#point(record, objectKind, this.#objects.add(text));
     return text;
   }

@@ -7,6 +7,8 @@ import type { KeyStore } from "../table/key-store.ts";
 
 /** A page, as the estimates count it. */
 export const copiedPageBytes: number = 8 * 1024;
+/** What the removal of a field and its expiry time copies. */
+export const expiredFieldBytes: number = 8 * copiedPageBytes;
 /** A value up to this size counts as copied whole. */
 const smallBytesMax = 8 * copiedPageBytes;
 /** For the pages at the ends of a large value, and the tops of its tables. */

@@ -132,7 +132,7 @@ export class OldKeys {
   readonly #free = ({ held, keys, record }: Item): void => {
     if (record !== 0) keys.records.blocks.free(record);
     if (held === null || typeof held !== "object") return;
-    if (held instanceof ByteRange) keys.records.giveBack(held);
+    if (held instanceof ByteRange) keys.records.packedTexts.giveBack(held);
     else if (!isCold(held)) this.#open.drop(held);
     else if (!isLost(held)) keys.tiered!.dropped(held);
   };

@@ -7,13 +7,15 @@
 // Unused memory is freed by `defragment`, which is to be called repeatedly between commands: it moves records and rows.
 // Only `HashExpiries` may keep the number of a row across that call.
 
+import type { Forkable } from "../../values/pages/forkable.ts";
+import { announceCopy } from "../../values/pages/before-copy.ts";
 import { ByteRange, type ByteString } from "../../base/byte-range.ts";
 import { expiryBytes } from "../../values/collections/data-size.ts";
 import { type ColdValue, isLost } from "../records/cold-records.ts";
 import type { KeyRows } from "../records/key-rows.ts";
 import { OpenCollections } from "../records/open-collections.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
-import { KeyEntry } from "../key-entry.ts";
+import { KeyEntry, type StoredKey } from "../key-entry.ts";
 import { HashExpiries } from "./hash-expiries.ts";
 import { KeyOrder } from "./key-order.ts";
 import { KeyRecords } from "../records/key-records.ts";
@@ -138,6 +140,78 @@ export class KeyStore {
       for (const row of created) this.remove(row);
       if (created.length < removedAtOnce) return;
     }
+  }
+
+  /** See `Database.restore`. The name is not stored yet. */
+  restore(stored: StoredKey, accessedMs: number, cold: ColdValue | null): void {
+    const { key, value, expireAtMs } = stored;
+    const row = this.rows.add(stored.version, stored.sequence, accessedMs);
+    if (cold === null) {
+      this.place(row, key, value, true);
+      this.records.packText(row);
+    } else this.placeCold(row, key, cold);
+    if (stored.rawEncoded) this.records.setRaw(row, true);
+    if (expireAtMs !== 0) this.deadlines.push(row, expireAtMs);
+    if (typeof value === "object") this.hashExpiries.update(new KeyEntry(this, row, key));
+    this.records.measure();
+  }
+
+  /** To be called before anything about `entry` changes. */
+  keepForForks(entry: KeyEntry): void {
+    if (this.forks.length > 0) announceCopy();
+    for (let at = 0, { forks } = this; at < forks.length; at++) forks[at]!.keep(entry);
+  }
+
+  /** To be called after its value was changed in place. */
+  checkKeptForForks(entry: KeyEntry): void {
+    for (let at = 0; at < this.forks.length; at++) this.forks[at]!.checkKept(entry);
+  }
+
+  /** See `Database.earliestKey`. */
+  earliestKey(sparesKeys: boolean): string | null {
+    const { deadlines, hashExpiries } = this;
+    if (sparesKeys || hashExpiries.firstMs < deadlines.firstMs) return hashExpiries.first?.key ?? null;
+    return deadlines.size === 0 ? null : this.entryOf(deadlines.rowAt(0)).key;
+  }
+
+  /** Whether the key or one of its fields has a deadline up to `nowMs`. */
+  expiresBy(row: number, nowMs: number): boolean {
+    if (this.hasExpiry(row) && this.deadlines.deadlineOf(row) <= nowMs) return true;
+    const { hashExpiries } = this;
+    return hashExpiries.size > 0 && (hashExpiries.fieldsOf(row)?.earliestMs ?? Infinity) <= nowMs;
+  }
+
+  /** See `Database.fieldExpiryAt`. */
+  fieldExpiryAt(key: string, rank: number): { readonly name: string; readonly atMs: number } | null {
+    const row = this.hashExpiries.size === 0 ? 0 : this.table.rowOf(key);
+    return row === 0 ? null : (this.hashExpiries.fieldsOf(row)?.at(rank) ?? null);
+  }
+
+  /** See `KeyRecords.lastUsedRow`. */
+  get lastUsedKey(): string | null {
+    return this.records.lastUsedRow === 0 ? null : this.records.nameOf(this.records.lastUsedRow);
+  }
+
+  /** See `Database.tieredValueOf`. */
+  tieredValueOf(key: ByteString): ColdValue | Forkable | null {
+    const { records, table, tiered } = this;
+    if (tiered === null || tiered.coldCount + tiered.tier.pages.coldCount === 0) return null;
+    const row = table.rowOf(key);
+    const object = records.seenObjectOf(row);
+    if (object === null) return records.cold.lostRows.has(row) ? null : records.cold.of(row);
+    return object.pagedBytes > 0 && tiered.tier.pages.coldCount > 0 ? object : null;
+  }
+
+  /** Loads the value of a key if it is cold. */
+  loadValue(key: string): void {
+    const row = this.table.rowOf(key);
+    if (this.records.cold.of(row) !== null) this.records.cold.loaded(row);
+  }
+
+  /** The keys whose values are lost, oldest first. */
+  get lostEntries(): KeyEntry[] {
+    const entries = Array.from(this.records.cold.lostRows, (row) => this.entryOf(row));
+    return entries.sort((a, b) => a.sequence - b.sequence);
   }
 
   /** No more keys can be added. */

@@ -363,7 +363,7 @@ export const errorFor = {
   // ---- calls of Redis commands
   /** `reason` is the text of another error. */
   transactionDiscarded: (reason: string): string => `EXECABORT Transaction discarded because of: ${reason}`,
-  // Manual: The command has changed nothing. See [the memory of one command](memory.md#the-memory-of-one-command).
+  // Manual: The command has changed nothing. See [the memory of one operation](memory.md#the-memory-of-one-operation).
   needsMemory: (neededBytes: number, leftBytes: number): string =>
     `OOM command needs ${humanBytes(Math.ceil(neededBytes))} of memory or more, and ${humanBytes(Math.max(0, Math.floor(leftBytes)))} are left. Split it, delete keys, or add memory`,
   /** `command` in lower case; a subcommand with its parent: `client|kill`. */

@@ -13,7 +13,7 @@ export const scriptErrorFor = {
   // Manual: Only below feature level 20.
   stoppedHalfWay: (stepsMax: number, idleStepsMax: number): string =>
     `ERR Script stopped after ${idleStepsMax} steps without a command, or ${stepsMax} in all (script-max-steps). Its writes so far remain. Split the work, or raise the limit with CONFIG SET script-max-steps`,
-  // Manual: See [the memory of one command](memory.md#the-memory-of-one-command).
+  // Manual: See [the memory of one operation](memory.md#the-memory-of-one-operation).
   lackedMemory: (leftBytes: number): string =>
     `OOM Script stopped: it needs more than the ${humanBytes(Math.floor(leftBytes))} of memory that are left. Split the work, delete keys, or add memory`,
 } as const;

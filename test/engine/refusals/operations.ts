@@ -54,11 +54,13 @@ export function divide([near, far]) {
   far.keyspace.shard = Shard.bootstrap("far", [{ first: slot, last: slot }]);
 }
 
+const idOf = ({ keyspace }) => keyspace.shard.id;
+const repliesIn = (reply) => readOutcome(new TextReader(elementsIn(reply).map(textIn))).replies.join("");
+
 /** Two-phase commit as a coordinator does it. `parts` has the calls of each replica. Returns the error, or the replies of all parts. */
 function commit(replicas, parts, homeAt, isGathered = false) {
   const id = roundId(nowMs, { series: "abc", number: 0 });
   const home = replicas[homeAt];
-  const idOf = ({ keyspace }) => keyspace.shard.id;
   const end = (result) => {
     for (const replica of replicas) {
       const { transactions } = replica.keyspace.shard;
@@ -97,7 +99,6 @@ function commit(replicas, parts, homeAt, isGathered = false) {
   const other = replicas[1 - homeAt];
   const decision = home.keyspace.shard.transactions.decisions.get(id)?.get(idOf(other));
   if (decision === undefined) return end("-needs other keys");
-  const repliesIn = (reply) => readOutcome(new TextReader(elementsIn(reply).map(textIn))).replies.join("");
   const answers = [decided, other.apply(finishArgs(nowMs, id, decision))];
   return end(home.isHeard ? `*${answers.map(repliesIn).join("")}` : "");
 }

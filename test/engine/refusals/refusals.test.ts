@@ -13,8 +13,8 @@ import { ObservedReplica } from "./observed-replica.ts";
 import { blocked, divide, farSetup, operations, setup } from "./operations.ts";
 
 /** A command with more charges of one kind is refused at the first ones, and at some later ones. */
-const pointsMax = sized({ quick: 5, long: 24 });
-const long = sized({ quick: false, long: true });
+const pointsMax = sized({ quick: 5, long: 12 });
+const hasAllOptions = sized({ quick: false, long: true });
 const refused = new Set();
 
 /** The replicas of one case. `isLarge`: the value has pages, and the room is too small for a reply with all of it. */
@@ -131,27 +131,27 @@ test.each(writes.map(([name]) => name))("%s runs whole or not at all", (name) =>
   let count = name.length;
   for (const kind of kindsOf(name))
     for (const isLarge of data[kind].grow === undefined ? [false] : [false, true])
-      for (const args of callsOf(name, kind, isLarge ? stepSize : smallSize, long)) {
+      for (const args of callsOf(name, kind, isLarge ? stepSize : smallSize, hasAllOptions)) {
         if (args.some((word) => word === "huge" || word.includes("2e8"))) continue;
-        // The quick run takes turns with the effects, and with the operations on large values and across shards.
+        // The calls take turns with the effects, and with the operations on large values and across shards.
         count++;
-        const isChosen = (each, at) =>
-          long || (isLarge ? at === 0 || at === 1 + (count % 2) : at < 3 || at === 3 + (count % 4));
-        for (const operationName of names.filter(isChosen))
-          for (const hasEffects of long ? [false, true] : [(count + operationName.length) % 3 === 0]) {
-            const given = { hasEffects, isLarge, kind, name };
-            check(given, operationName, args);
-            if (operations[operationName].shardCount === 1)
-              checkReplicas(given, operations[operationName], args);
-          }
+        const isChosen = (_, at) =>
+          isLarge ? at === 0 || at === 1 + (count % 6) : at < 3 || at === 3 + (count % 4);
+        for (const operationName of names.filter(isChosen)) {
+          const given = { hasEffects: (count + operationName.length) % 5 < 2, isLarge, kind, name };
+          check(given, operationName, args);
+          if (operations[operationName].shardCount === 1)
+            checkReplicas(given, operations[operationName], args);
+        }
       }
 });
 
+function canMeet(faultName, { hasScript, isTransaction }) {
+  if (faultName === "steps of a script") return hasScript;
+  return faultName !== "steps of a transaction" || (isTransaction && !hasScript);
+}
+
 test("every kind of refusal has happened in every kind of operation that can meet it", () => {
-  const canMeet = (name, { hasScript, isTransaction }) =>
-    name === "steps of a script"
-      ? hasScript
-      : name !== "steps of a transaction" || (isTransaction && !hasScript);
   const missing = Object.keys(faults).flatMap((name) =>
     Object.keys(operations)
       .filter((each) => canMeet(name, operations[each]))

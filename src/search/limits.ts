@@ -5,6 +5,12 @@ import type { Budget, BudgetLimits } from "../base/budget.ts";
 /** A definition, a query or a document that is invalid or beyond a limit. The message is the error reply. */
 export class SearchError extends Error {}
 
+/**
+ * Redis would have run the command. As `BudgetError`, it stops the whole operation. The limits of queries do not need this class, because
+ * no query runs in an operation that writes.
+ */
+export class SearchLimitError extends SearchError {}
+
 // These decide the results of log entries: changing one needs a new feature level.
 /** Before feature level 15, and since. */
 export const indexCountMax = { old: 256, new: 65_536 } as const;
@@ -73,5 +79,5 @@ export function limitQueryTime(budget: Budget, monotonicMs: () => number, timeou
 
 /** The refusal of something that Redis has and vlot does not. */
 export function notSupported(what: string): SearchError {
-  return new SearchError(`ERR ${what} is not supported`);
+  return new SearchLimitError(`ERR ${what} is not supported`);
 }

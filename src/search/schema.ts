@@ -4,10 +4,17 @@
 import { type LevelRules, ruleLevels } from "../base/level-rules.ts";
 import { orNull } from "../base/or-null.ts";
 import { parsePath } from "../values/json/path-syntax.ts";
-import { JsonError } from "../values/json/json.ts";
+import { JsonError, JsonLimitError } from "../values/json/json.ts";
 import { Arguments, badArguments, numberOf, shown } from "./arguments.ts";
 import type { KeyType } from "./document.ts";
-import { definitionBytesMax, fieldCountMax, notSupported, prefixCountMax, SearchError } from "./limits.ts";
+import {
+  definitionBytesMax,
+  fieldCountMax,
+  notSupported,
+  prefixCountMax,
+  SearchError,
+  SearchLimitError,
+} from "./limits.ts";
 import { IndexFilter } from "./index-filter.ts";
 import { type Language, languageNamed } from "./text/languages.ts";
 import { type CoordinateSystem, coordinateSystems } from "./shapes/surface.ts";
@@ -99,7 +106,7 @@ export function definitionOf(
 ): string {
   const lists = [...listsIn(extended), args];
   if (lists.flat().reduce((bytes, arg) => bytes + arg.length + 1, 0) > definitionBytesMax)
-    throw new SearchError(`ERR the definition of an index is limited to ${definitionBytesMax} bytes`);
+    throw new SearchLimitError(`ERR the definition of an index is limited to ${definitionBytesMax} bytes`);
   parseSchema(lists, (option) => {
     if (!extendsIndexes)
       throw new SearchError(`ERR ${option} needs feature level ${ruleLevels.extendsIndexes}`);
@@ -162,7 +169,7 @@ function parseSchema([list = [], ...added]: ArgumentLists, uses: ExtensionListen
   if (flags.has("NOFIELDS") && flags.has("MAXTEXTFIELDS"))
     throw new SearchError("SEARCH_QUERY_BAD MAXTEXTFIELDS cannot be used with NOFIELDS");
   if (prefixes.length > prefixCountMax)
-    throw new SearchError(`ERR an index is limited to ${prefixCountMax} prefixes`);
+    throw new SearchLimitError(`ERR an index is limited to ${prefixCountMax} prefixes`);
   for (const path of [languageField, scoreField]) if (keyType === "JSON" && path !== null) checkPath(path);
   if (keyType === "JSON" && payloadField !== null) throw notSupported("PAYLOAD_FIELD with JSON");
   const fields = new Map<string, Field>();
@@ -294,6 +301,7 @@ function checkPath(path: string): void {
     parsePath(path);
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
-    throw new SearchError(`Invalid JSONPath '${shown(path)}': ${error.message.replace(/^ERR /, "")}`);
+    const Refusal = error instanceof JsonLimitError ? SearchLimitError : SearchError;
+    throw new Refusal(`Invalid JSONPath '${shown(path)}': ${error.message.replace(/^ERR /, "")}`);
   }
 }

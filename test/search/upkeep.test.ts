@@ -101,7 +101,7 @@ test("a logged command cannot read an index, and indexes are no part of the repl
   const [node, other] = [nodeWith(3), nodeWith(3)];
   const calls = [{ dbIndex: 0, args: ["FT.SEARCH", "i", "*", "LIMIT", "0", "0"] }];
   expect(node.ask(transactionArgs([], calls, false))).toEqual([[3]]);
-  expect(node.ask(transactionArgs([], calls, true))[0]).toContain("that may write");
+  expect(node.ask(transactionArgs([], calls, true))).toMatch(/^-EXECABORT .* that may write/);
   const script = ["EVAL", "return redis.call('FT.SEARCH', 'i', '*')", "0"];
   for (const each of [node, other]) expect(each.ask(script)).toContain("that may write");
   expect(node.ask(script.with(0, "EVAL_RO"))[0]).toBe(3);

@@ -6,7 +6,7 @@ import { errors } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
 import { Edit } from "../../values/json/editing.ts";
 import { JsonValue, packedBytesMax } from "../../values/json/json-value.ts";
-import { JsonError } from "../../values/json/json.ts";
+import { JsonError, JsonLimitError } from "../../values/json/json.ts";
 import { type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
@@ -47,7 +47,9 @@ export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): Data
         run(context, args);
       } catch (error) {
         if (!(error instanceof JsonError)) throw error;
-        context.reply.error(context.keyspace.rules.followsRedisJson ? error.laterMessage : error.message);
+        const text = context.keyspace.rules.followsRedisJson ? error.laterMessage : error.message;
+        if (error instanceof JsonLimitError) context.attempts.refuseCall(text);
+        else context.reply.error(text);
       }
     },
   });

@@ -14,7 +14,7 @@ import {
 } from "../../values/json/format.ts";
 import { JsonObject } from "../../values/json/json-object.ts";
 import { JsonValue } from "../../values/json/json-value.ts";
-import { isContainer, isNumber, type Json, JsonError } from "../../values/json/json.ts";
+import { isContainer, isNumber, type Json, JsonError, JsonLimitError } from "../../values/json/json.ts";
 import { selectMatches, selectValues } from "../../values/json/path-selection.ts";
 import { type JsonPath, parseCommandPath, parsePathWithin } from "../../values/json/path-syntax.ts";
 import { sizeOf } from "../../values/json/sizes.ts";
@@ -92,7 +92,7 @@ function optionsIn(context: DataContext, args: readonly string[]): GetOptions {
       format = args[at] === "STRING" ? "text" : formatIn(context, args[at]!, texts.length);
     else if (word !== "noescape") texts.push(args[at]!);
   }
-  if (texts.length > pathsMax) throw new JsonError(`ERR JSON.GET takes at most ${pathsMax} paths`);
+  if (texts.length > pathsMax) throw new JsonLimitError(`ERR JSON.GET takes at most ${pathsMax} paths`);
   const isCompact = layoutOptions.every((name) => layout[name] === "");
   return { format, layout: isCompact ? compact : layout, texts: texts.length === 0 ? [legacyRoot] : texts };
 }
@@ -152,7 +152,7 @@ const getMany = jsonCommand({
         return null;
       const text = textAt(document, wanted, compact, budget);
       bytes += text.length;
-      if (bytes > outputBytesMax) throw new JsonError(outputTooLarge);
+      if (bytes > outputBytesMax) throw new JsonLimitError(outputTooLarge);
       if (isRepeated && budget.isLimited) chargeRepeated(budget, text);
       return text;
     });
@@ -187,7 +187,7 @@ const resp = jsonCommand({
       : selectValues(wanted, document, budget);
     let bytes = 0;
     for (const each of values)
-      if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonError(outputTooLarge);
+      if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonLimitError(outputTooLarge);
     if (values.length > 1 && budget.isLimited) {
       budget.reserve(bytes);
       budget.spend(bytes);

@@ -6,7 +6,7 @@ import { jsonErrors } from "../../resp/json-errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { outputBytesMax, outputTooLarge } from "../../values/json/format.ts";
 import { JsonObject } from "../../values/json/json-object.ts";
-import { areEqual, type Json, JsonError, typeNameOf } from "../../values/json/json.ts";
+import { areEqual, type Json, JsonError, JsonLimitError, typeNameOf } from "../../values/json/json.ts";
 import { parseWithin } from "../../values/json/parse.ts";
 import { budgetStepsPerStep, selectValues } from "../../values/json/path-selection.ts";
 import { parseCommandPath } from "../../values/json/path-syntax.ts";
@@ -43,7 +43,7 @@ function limited({ budget }: DataContext, values: readonly Json[]): readonly Jso
   let bytes = 0;
   if (values.length > 1)
     for (const each of values)
-      if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonError(outputTooLarge);
+      if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonLimitError(outputTooLarge);
   budget.spend(Math.floor(bytes / bytesPerStep) * budgetStepsPerStep);
   return values;
 }

@@ -11,6 +11,7 @@ import {
   isNumber,
   type Json,
   JsonError,
+  JsonLimitError,
   type JsonNumber,
   numericOf,
 } from "../../values/json/json.ts";
@@ -41,7 +42,7 @@ export function expanded(
 ): Json[] {
   let bytes = 0;
   for (const each of values)
-    if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonError(outputTooLarge);
+    if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonLimitError(outputTooLarge);
   budget.reserve(bytes);
   budget.spend(bytes);
   return values.map((value) => (isAnsweredAsText(value, format) ? formatJson(value, layout, budget) : value));

@@ -15,6 +15,7 @@ import {
   isNumber,
   type Json,
   JsonError,
+  JsonLimitError,
   numericOf,
   tooDeep,
   tooLarge,
@@ -195,7 +196,7 @@ function assignAll(context: DataContext, all: readonly Assignment[]): boolean {
 
 function newDocument({ path: { segments }, size, value: root }: Assignment): JsonValue {
   if (segments.length > 0) throw new JsonError(jsonErrors.notAtRoot);
-  if (size.bytes > documentBytesMax) throw new JsonError(tooLarge);
+  if (size.bytes > documentBytesMax) throw new JsonLimitError(tooLarge);
   return JsonValue.of(root, size);
 }
 
@@ -319,6 +320,8 @@ function optionsIn({ keyspace }: DataContext, args: readonly string[]): SetOptio
     else if (word === "format" && args[at + 1] === "JSON") at++;
     else if (word === "fpha" && keyspace.rules.followsRedisJson)
       options.floatType = floatTypeOf(args[0]!, args[++at]);
+    else if (word === "format" && args[at + 1] === "BSON")
+      throw new JsonLimitError(jsonErrors.optionNotSupported("FORMAT"));
     else if (word === "format" || word === "fpha")
       throw new JsonError(jsonErrors.optionNotSupported(word.toUpperCase()));
     else throw new JsonError(errors.syntax);

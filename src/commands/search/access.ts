@@ -4,9 +4,9 @@ import { recordGarbage } from "../../base/command-garbage.ts";
 import { documentsLevel } from "../../base/version.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { indexesOf } from "../../search/indexes.ts";
-import { notSupported, SearchError } from "../../search/limits.ts";
+import { notSupported, SearchError, SearchLimitError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
-import { JsonError } from "../../values/json/json.ts";
+import { JsonError, JsonLimitError } from "../../values/json/json.ts";
 import { type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
@@ -45,11 +45,11 @@ export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
     ...(!facts.flags?.includes("noscript") && { work: timedWork }),
     ...facts,
     run(context, args) {
-      const { isForScript, isLogged, keyspace, mayWait, part, reply } = context;
+      const { attempts, isForScript, isLogged, keyspace, mayWait, part } = context;
       // With several shards the coordinator runs it. It comes here only from a node that did not know of the other shards yet.
       if ((keyspace.shard?.remoteShards.size ?? 0) > 0 && part === null && !isForScript) {
-        if (!keyspace.rules.hasDocuments) return reply.error(searchErrors.shardTooOld);
-        return reply.error(mayWait ? searchErrors.shardsChange : searchErrors.inShardedTransaction);
+        if (!keyspace.rules.hasDocuments) return attempts.refuseCall(searchErrors.shardTooOld);
+        return attempts.refuseCall(mayWait ? searchErrors.shardsChange : searchErrors.inShardedTransaction);
       }
       const startMs = isForScript && !isLogged ? context.monotonicMs() : null;
       answer(context, args);
@@ -65,7 +65,9 @@ export function answeringErrors(run: DataCommand["run"]): DataCommand["run"] {
       run(context, args);
     } catch (error) {
       if (!(error instanceof SearchError || error instanceof JsonError)) throw error;
-      context.reply.error(error.message);
+      if (error instanceof SearchLimitError || error instanceof JsonLimitError)
+        context.attempts.refuseCall(error.message);
+      else context.reply.error(error.message);
     }
   };
 }
@@ -75,7 +77,7 @@ export function answeringErrors(run: DataCommand["run"]): DataCommand["run"] {
  * `unknown` if there is none.
  */
 export function findIndex(context: DataContext, call: readonly string[], unknown: string): SearchIndex {
-  if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
+  if (context.isLogged) throw new SearchLimitError(searchErrors.amongWrites);
   if (context.isForScript && !isOnlyShard(context.keyspace.shard))
     throw new SearchError(searchErrors.scriptOnShards);
   const indexes = indexesOf(context.keyspace);

@@ -3,7 +3,7 @@
 import type { Definitions, SearchKind } from "../../keyspace/definitions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import { aliasCountMax, allFieldsMax, indexCountMax, SearchError } from "../../search/limits.ts";
+import { aliasCountMax, allFieldsMax, indexCountMax, SearchLimitError } from "../../search/limits.ts";
 import { schemaOf } from "../../search/schema.ts";
 
 /** By the name of each index: a text that it has had, and the number of fields in that. */
@@ -21,7 +21,7 @@ export function checkCount(
     rules.allowsManyIndexes ? "new" : "old"
   ];
   if (definitions.count(kind) >= countMax)
-    throw new SearchError(searchErrors.tooMany(kind === "index" ? "indexes" : "aliases", countMax));
+    throw new SearchLimitError(searchErrors.tooMany(kind === "index" ? "indexes" : "aliases", countMax));
 }
 
 /** For the index `name` with a new definition. O(indexes). */
@@ -36,7 +36,7 @@ export function checkFieldCount(definitions: Definitions, name: string, definiti
     if (other !== name) count += known.get(other)!.count;
   }
   if (count > allFieldsMax)
-    throw new SearchError(searchErrors.tooMany("fields in all indexes", allFieldsMax));
+    throw new SearchLimitError(searchErrors.tooMany("fields in all indexes", allFieldsMax));
 }
 
 function fieldCountOf(definition: string): number {

@@ -12,6 +12,7 @@ import {
   nameBytesMax,
   notSupported,
   SearchError,
+  SearchLimitError,
 } from "../../search/limits.ts";
 import { coversKey, definitionOf, type Schema, schemaOf } from "../../search/schema.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
@@ -216,7 +217,7 @@ function documentsToDelete(
   const database = context.keyspace.db(dbIndex);
   const tooLarge = searchErrors.dropTooLarge(dropVisitedKeysMax, dropDeletedKeysMax);
   checkChange(context, call, { name, schema }, true);
-  if (database.size > dropVisitedKeysMax) throw new SearchError(tooLarge);
+  if (database.size > dropVisitedKeysMax) throw new SearchLimitError(tooLarge);
   const keys: string[] = [];
   for (const entry of database.listing.entries()) {
     if (!hasType(entry, schema.keyType) || !coversKey(schema, entry.key) || entry.version <= skippedVersion)
@@ -224,7 +225,7 @@ function documentsToDelete(
     if (shard !== null && shard.standingOf(slotOfKey(pins, dbIndex, entry.key)) !== "served") continue;
     if (schema.filter?.accepts(entry.key, Document.of(entry, schema.keyType, budget)!, budget) === false)
       continue;
-    if (keys.push(entry.key) > dropDeletedKeysMax) throw new SearchError(tooLarge);
+    if (keys.push(entry.key) > dropDeletedKeysMax) throw new SearchLimitError(tooLarge);
   }
   return keys;
 }
@@ -259,5 +260,5 @@ function isAlias(definitions: Definitions, name: string): boolean {
 
 /** Throws SearchError. */
 export function checkName(name: string): void {
-  if (name.length > nameBytesMax) throw new SearchError(searchErrors.nameTooLong(nameBytesMax));
+  if (name.length > nameBytesMax) throw new SearchLimitError(searchErrors.nameTooLong(nameBytesMax));
 }

@@ -5,7 +5,7 @@ import { searchErrors } from "../../resp/search-errors.ts";
 import { TextIndex } from "../../search/fields/text-index.ts";
 import { type SlotFlags, visibilityOf } from "../../search/index-view.ts";
 import { indexesOf } from "../../search/indexes.ts";
-import { indexingBacklogMsMax, SearchError } from "../../search/limits.ts";
+import { indexingBacklogMsMax, SearchLimitError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -45,7 +45,7 @@ export const searchInspectionCommands: readonly DataCommand[] = [ftInfoCommand, 
 
 /** Those that the caller may query, in order. Throws SearchError. */
 export function indexNamesFor(context: DataContext): string[] {
-  if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
+  if (context.isLogged) throw new SearchLimitError(searchErrors.amongWrites);
   const permitted = indexesOf(context.keyspace).all.filter(
     ({ dbIndex, name, schema }) =>
       (dbIndex === 0 || dbIndex === context.dbIndex) &&

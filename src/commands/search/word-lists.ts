@@ -7,7 +7,7 @@ import type { DataContext } from "../../engine/context.ts";
 import type { SearchKind } from "../../keyspace/definitions.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { compareCells } from "../../search/aggregation/values.ts";
-import { dictionaryCountMax, SearchError, wordListBytesMax } from "../../search/limits.ts";
+import { dictionaryCountMax, SearchLimitError, wordListBytesMax } from "../../search/limits.ts";
 import { dictionaryDefinition, dictionaryWords, withSynonyms } from "../../search/text/word-lists.ts";
 import { searchCommand } from "./access.ts";
 import { checkName, definedIndex } from "./definition.ts";
@@ -31,7 +31,8 @@ const updateSynonyms = definitionCommand({
   changeOf(context, args) {
     const [, given = "", id = "", ...words] = args;
     const { name } = definedIndex(context, args, given);
-    if (words[0]!.toUpperCase() === "SKIPINITIALSCAN") throw new SearchError(searchErrors.synonymsNeedNoScan);
+    if (words[0]!.toUpperCase() === "SKIPINITIALSCAN")
+      throw new SearchLimitError(searchErrors.synonymsNeedNoScan);
     const text = withSynonyms(listFor(context, "synonyms", name, args), id, words);
     return { texts: [{ kind: "synonyms", name, text: checkedSize(text) }] };
   },
@@ -75,7 +76,7 @@ const addWords = definitionCommand({
       definitions.get("dictionary", args[1]!) === undefined &&
       definitions.count("dictionary") >= dictionaryCountMax
     )
-      throw new SearchError(searchErrors.tooMany("dictionaries", dictionaryCountMax));
+      throw new SearchLimitError(searchErrors.tooMany("dictionaries", dictionaryCountMax));
     return dictionaryChange(context, args, (words, word) => word !== "" && words.add(word));
   },
 });
@@ -144,12 +145,12 @@ function listFor(
 ): string | undefined {
   const definition = keyspace.definitions.get(kind, name);
   const bytes = args.reduce((sum, arg) => sum + arg.length + 1, 0);
-  if (bytes > wordListBytesMax) throw new SearchError(searchErrors.listTooLarge(wordListBytesMax));
+  if (bytes > wordListBytesMax) throw new SearchLimitError(searchErrors.listTooLarge(wordListBytesMax));
   budget.spend(stepsPerByte * (bytes + (definition?.length ?? 0)));
   return definition;
 }
 
 function checkedSize(text: string): string {
   if (text.length <= wordListBytesMax) return text;
-  throw new SearchError(searchErrors.listTooLarge(wordListBytesMax));
+  throw new SearchLimitError(searchErrors.listTooLarge(wordListBytesMax));
 }

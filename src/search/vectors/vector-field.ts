@@ -1,7 +1,7 @@
 // The definition of a VECTOR field. As with the rest of a schema, what is accepted here changes only with a feature level.
 
 import { Arguments, badArguments, shown } from "../arguments.ts";
-import { graphLimits, notSupported, SearchError, vectorDimensionsMax } from "../limits.ts";
+import { graphLimits, notSupported, SearchError, SearchLimitError, vectorDimensionsMax } from "../limits.ts";
 import type { FieldBase } from "../schema.ts";
 import { type ElementType, elementTypeNames } from "./element-types.ts";
 import type { Metric } from "./exact-form.ts";
@@ -52,11 +52,17 @@ export function parseVector(outer: Arguments, base: FieldBase, uses: (option: st
     );
   }
   if (dimensions < 1 || dimensions > vectorDimensionsMax)
-    throw badArguments(optionOf("DIM"), `Value is not between 1 and ${vectorDimensionsMax}`);
+    throw outOfRange(optionOf("DIM"), dimensions, 1, vectorDimensionsMax);
   for (const [name, { min, max }] of Object.entries(graphLimits))
     if ((tuning.get(name) ?? min) < min || (tuning.get(name) ?? max) > max)
-      throw badArguments(optionOf(name), `Value is not between ${min} and ${max}`);
+      throw outOfRange(optionOf(name), tuning.get(name)!, min, max);
   return { ...base, type: "VECTOR", algorithm, elementType, dimensions, metric, tuning };
+}
+
+/** Only the lower bounds are those of Redis. */
+function outOfRange(option: string, value: number, min: number, max: number): SearchError {
+  const error = badArguments(option, `Value is not between ${min} and ${max}`);
+  return value > max ? new SearchLimitError(error.message) : error;
 }
 
 function attributesOf(args: Arguments): string[] {

@@ -12,6 +12,7 @@ import {
   isNumber,
   type Json,
   JsonError,
+  JsonLimitError,
   numericOf,
   tooDeep,
   tooLarge,
@@ -167,7 +168,7 @@ class Decoder {
   #count(values: number, bytesEach: number): void {
     this.#budget.reserve(values * bytesEach);
     this.#valuesLeft -= values;
-    if (this.#valuesLeft < 0) throw new JsonError(tooLarge);
+    if (this.#valuesLeft < 0) throw new JsonLimitError(tooLarge);
   }
 
   /** Passes `length` bytes, and returns where they begin. */

@@ -14,6 +14,7 @@ import {
   isContainer,
   type Json,
   JsonError,
+  JsonLimitError,
   tooDeep,
   tooLarge,
 } from "./json.ts";
@@ -85,7 +86,7 @@ export class Edit implements Tree {
   admit(bytes: number, depth: number, matches: readonly Match[], replaced: readonly Match[] = []): void {
     const excessBytes = this.#size.bytes + bytes - documentBytesMax;
     if (excessBytes > 0 && excessBytes > replaced.reduce((sum, { value }) => sum + sizeOf(value), 0))
-      throw new JsonError(tooLarge);
+      throw new JsonLimitError(tooLarge);
     if (depth > 0 && matches.some(({ level }) => level + depth >= depthLimit)) throw new JsonError(tooDeep);
   }
 

@@ -3,7 +3,7 @@
 import type { Budget } from "../../base/budget.ts";
 import { flatCopyOf } from "../../base/byte-strings.ts";
 import { checkMemoryLeft, requireUnlessSmall, WorkingMemory } from "../working-memory.ts";
-import { isContainer, type Json, JsonError, type JsonNumber, WholeFloat } from "./json.ts";
+import { isContainer, type Json, JsonLimitError, type JsonNumber, WholeFloat } from "./json.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
 
 /** The options of JSON.GET. */
@@ -55,7 +55,7 @@ function joined(
   let length = 0;
   for (const piece of formatter.pieces(value)) {
     length += piece.length;
-    if (length > outputBytesMax) throw new JsonError(outputTooLarge);
+    if (length > outputBytesMax) throw new JsonLimitError(outputTooLarge);
     memory?.add(piece.length);
     pieces.push(piece);
   }
@@ -150,7 +150,7 @@ class Formatter {
   #lineStart(): string {
     const { indent, newline } = this.#layout;
     if (indent === "") return newline;
-    if (indent.length * this.#open.length > outputBytesMax) throw new JsonError(outputTooLarge);
+    if (indent.length * this.#open.length > outputBytesMax) throw new JsonLimitError(outputTooLarge);
     this.#budget?.borrow(indent.length * this.#open.length);
     return newline + indent.repeat(this.#open.length);
   }

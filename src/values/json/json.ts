@@ -31,6 +31,9 @@ export class JsonError extends Error {
   }
 }
 
+/** The input is beyond a limit that Redis does not have, or needs a feature that only Redis has. As `BudgetError`, it stops the whole operation. */
+export class JsonLimitError extends JsonError {}
+
 /** Arrays and objects nest to less than this depth, as in Redis. */
 export const depthLimit = 128;
 /** Of a document, by `sizeOf`. */

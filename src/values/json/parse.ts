@@ -11,6 +11,7 @@ import {
   integerOf,
   type Json,
   JsonError,
+  JsonLimitError,
   type JsonNumber,
   tooLarge,
 } from "./json.ts";
@@ -56,7 +57,7 @@ export function parseWithin(budget: Budget, text: string): Parsed {
   if (text.length >= estimatedLengthMin && budget.isLimited) {
     const estimate = estimatedSizeOf(text);
     // Escapes and empty containers are counted too high, by less than the text's length and an eighth.
-    if ((estimate.bytes - text.length) * 0.875 > documentBytesMax) throw new JsonError(tooLarge);
+    if ((estimate.bytes - text.length) * 0.875 > documentBytesMax) throw new JsonLimitError(tooLarge);
     budget.borrow(estimate.memoryBytes);
   }
   const value = parseArgument(text);
@@ -190,7 +191,7 @@ class Parser {
   }
 
   value(depth: number): Json {
-    if (++this.#valueCount > valuesMax) throw new JsonError(tooLarge);
+    if (++this.#valueCount > valuesMax) throw new JsonLimitError(tooLarge);
     recordValueGarbage(this.#valueCount);
     const code = this.#peek();
     if (code === quote) return this.#ownString();

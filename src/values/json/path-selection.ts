@@ -4,7 +4,7 @@
 import type { Budget } from "../../base/budget.ts";
 import { checkMemoryLeft, requireUnlessSmall } from "../working-memory.ts";
 import { JsonObject } from "./json-object.ts";
-import { areEqual, isContainer, isNumber, type Json, JsonError, numericOf } from "./json.ts";
+import { areEqual, isContainer, isNumber, type Json, JsonLimitError, numericOf } from "./json.ts";
 import type { Comparison, Filter, JsonPath, Operand, Segment, Selector } from "./path-syntax.ts";
 import { type Pattern, patternOf } from "./patterns.ts";
 import { sizeOf, valueBytes } from "./sizes.ts";
@@ -120,7 +120,7 @@ class Selection {
       const found: Match[] = [];
       for (const match of matches) {
         this.#apply(segment, match, found);
-        if (found.length > this.#matchesMax) throw new JsonError(tooManyMatches);
+        if (found.length > this.#matchesMax) throw new JsonLimitError(tooManyMatches);
       }
       if (found.length === 0) return found;
       matches = found;
@@ -133,7 +133,7 @@ class Selection {
     const segment = segments[at];
     if (segment === undefined) {
       this.#budget.reserve(valueBytes);
-      if (found.push(start) > this.#matchesMax) throw new JsonError(tooManyMatches);
+      if (found.push(start) > this.#matchesMax) throw new JsonLimitError(tooManyMatches);
     } else if (isContainer(start)) {
       const visit = (value: Json): void => this.collect(segments, at + 1, value, found);
       for (const selector of segment.selectors) this.#forEachSelected(selector, start, visit);
@@ -288,6 +288,6 @@ class Selection {
     this.#stepsLeft -= steps;
     if (this.#stepsLeft >= 0) return this.#budget.spend(steps * budgetStepsPerStep);
     this.#budget.spentSteps += steps * budgetStepsPerStep;
-    throw new JsonError(tooManySteps);
+    throw new JsonLimitError(tooManySteps);
   }
 }

@@ -10,7 +10,7 @@
 
 import type { Budget } from "../../base/budget.ts";
 import { flatCopyOf, shortened } from "../../base/byte-strings.ts";
-import { type Json, JsonError } from "./json.ts";
+import { type Json, JsonError, JsonLimitError } from "./json.ts";
 import { parseJson } from "./parse.ts";
 import { isUtf8 } from "./utf8.ts";
 
@@ -84,7 +84,8 @@ export function parsePath(text: string): JsonPath {
 export function parseCommandPath(text: string): JsonPath {
   const known = cached.get(text);
   if (known !== undefined) return known;
-  if (text.length > pathBytesMax) throw new JsonError(`ERR JSONPath is longer than ${pathBytesMax} bytes`);
+  if (text.length > pathBytesMax)
+    throw new JsonLimitError(`ERR JSONPath is longer than ${pathBytesMax} bytes`);
   if (!isUtf8(text)) throw new JsonError("ERR JSONPath is not valid UTF-8");
   const isLegacy = !/^\$(?:$|[.[])/.test(text);
   const rest = !isLegacy ? text.slice(1) : text === "." ? "" : text.startsWith(".") ? text : `.${text}`;
@@ -184,7 +185,7 @@ class PathParser {
 
   #test(): Filter {
     if (++this.#nesting > nestingMax)
-      throw new JsonError(`ERR JSONPath filters nest deeper than ${nestingMax}`);
+      throw new JsonLimitError(`ERR JSONPath filters nest deeper than ${nestingMax}`);
     let filter: Filter;
     if (this.#take("!")) filter = { kind: "not", part: this.#test() };
     else if (this.#take("(")) {

@@ -4,7 +4,7 @@
 import type { RE2JS } from "re2js";
 import type { Budget } from "../../base/budget.ts";
 import { flatCopyOf, textOf } from "../../base/byte-strings.ts";
-import { JsonError } from "./json.ts";
+import { JsonLimitError } from "./json.ts";
 import { type PatternCost, patternCostOf } from "./pattern-cost.ts";
 
 export interface Pattern {
@@ -52,7 +52,7 @@ export function patternOf(source: string, budget: Budget): Pattern | null {
   const { pattern } = known ?? compileAndCache(source, cost);
   if (typeof pattern !== "string") return pattern;
   // Below feature level 15, a logged command takes it for invalid.
-  if (budget.isLimited) throw new JsonError(`ERR regular expression is not supported: ${pattern}`);
+  if (budget.isLimited) throw new JsonLimitError(`ERR regular expression is not supported: ${pattern}`);
   return null;
 }
 
@@ -74,8 +74,8 @@ function bytesOf({ instructions, ranges }: PatternCost): number {
   return instructions * 400 + ranges * 16;
 }
 
-function tooLarge(): JsonError {
-  return new JsonError(
+function tooLarge(): JsonLimitError {
+  return new JsonLimitError(
     `ERR regular expression exceeds ${patternBytesMax} bytes or ${instructionsMax} instructions`,
   );
 }

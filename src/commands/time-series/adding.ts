@@ -29,7 +29,7 @@ import {
 } from "./compaction.ts";
 import { addCreationEffects, creationSyntax, newSeries, readPolicy } from "./creation-options.ts";
 import { seriesCommand, type SeriesEntry, seriesIn } from "./definition.ts";
-import { refuse, seriesErrors, seriesLimitErrors } from "./errors.ts";
+import { refuse, refuseAtLimit, seriesErrors, seriesLimitErrors } from "./errors.ts";
 import { Words } from "./words.ts";
 
 /** A sample on its way into a series. */
@@ -70,6 +70,8 @@ const add = seriesCommand({
 const splitBySeries: Splitter = (call, layout) => {
   const { args } = call;
   if (args.length % 3 !== 1) return { steps: [], merge: () => errorReply(errorFor.wrongArity("ts.madd")) };
+  // It is refused as a whole. In a pipeline, the other shards would store their samples.
+  if (args.some((arg, at) => at % 3 === 2 && (parseInteger(arg) ?? 0) > timeMax)) return null;
   return {
     steps: stepsByShard(call, layout, (all) => [args[0]!, ...all.flatMap((at) => args.slice(at, at + 3))]),
     merge(replies) {
@@ -279,12 +281,13 @@ function store(context: DataContext, addition: Addition): boolean {
   return true;
 }
 
-/** The time, or the error reply. */
-function readTime({ nowMs }: DataContext, text: ByteString): number | string {
+/** The time, or the error reply. From feature level 20 on, a time beyond the limit throws BudgetError, so that TS.MADD stores no other sample. */
+function readTime({ keyspace, nowMs }: DataContext, text: ByteString): number | string {
   const time = equalsString(text, "*") ? Math.floor(nowMs) : parseInteger(text);
   if (time === null) return seriesErrors.time;
   if (time < 0) return seriesErrors.negativeTime;
-  return time > timeMax ? seriesLimitErrors.time : Number(time);
+  if (time <= timeMax) return Number(time);
+  return keyspace.rules.undoesOperations ? refuseAtLimit(seriesLimitErrors.time) : seriesLimitErrors.time;
 }
 
 /** Null if the text is no value. */

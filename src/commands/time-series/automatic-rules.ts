@@ -15,7 +15,7 @@ import { TimeSeries } from "../../values/time-series/time-series.ts";
 import type { Compaction } from "./compaction.ts";
 import { configuredSettings } from "./creation-options.ts";
 import { mayUseKeys } from "./definition.ts";
-import { refuse, seriesLimitErrors } from "./errors.ts";
+import { refuse, refuseAtLimit, seriesLimitErrors } from "./errors.ts";
 
 const stepsPerDestination = 1000;
 
@@ -40,7 +40,7 @@ export function addAutomaticRules(
   const rules = Map.groupBy(policy, (rule) => nameOf(key, rule));
   const names = inSlotOf(context, key, [...rules.keys()]);
   if (!mayUseKeys(context, [command, key], names, { reads: false, writes: true }))
-    refuse(seriesLimitErrors.unwritable);
+    refuseAtLimit(seriesLimitErrors.unwritable);
   const settings: Settings = {
     ...defaultSettings,
     chunkBytes: configuredSettings(keyspace).chunkBytes,

@@ -15,7 +15,7 @@ import {
   leaveBucket,
   timeWeighted,
 } from "../../values/time-series/time-weighted.ts";
-import { refuse, seriesLimitErrors } from "./errors.ts";
+import { refuseAtLimit, seriesLimitErrors } from "./errors.ts";
 import type { Bucketing, RangeQuery } from "./range-options.ts";
 import { drawForRows, type Rows } from "./rows.ts";
 
@@ -151,7 +151,7 @@ export class Buckets {
     const before = isWeighted ? this.#neighbours.numberFrom(edge - 1, -1) : null;
     const after = before && this.#neighbours.numberFrom(edge, 1);
     if (isWeighted && after === null) return;
-    if ((this.#emptyCount += count) > emptyBucketsMax) refuse(seriesLimitErrors.buckets);
+    if ((this.#emptyCount += count) > emptyBucketsMax) refuseAtLimit(seriesLimitErrors.buckets);
     drawForRows(this.#budget, this.#rows, count);
     for (let index = 0; index < count; index++) {
       const start = from + this.#step * index * durationMs;

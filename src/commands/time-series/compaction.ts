@@ -12,7 +12,7 @@ import { chunkSamplesMax, type TimeSeries } from "../../values/time-series/time-
 import { enterBucket, leaveBucket, timeWeighted } from "../../values/time-series/time-weighted.ts";
 import { BucketEffect } from "./bucket-effect.ts";
 import { mayUseKeys, seriesIn } from "./definition.ts";
-import { refuse, seriesLimitErrors } from "./errors.ts";
+import { refuseAtLimit, seriesLimitErrors } from "./errors.ts";
 
 /** A rule with its destination, which is undefined if the rule is not in force. */
 export interface Compaction {
@@ -57,7 +57,7 @@ export function compactionsOf(
     return { rule, destination: series };
   });
   if (!mayUseKeys(context, [command, key], written, { reads: false, writes: true }))
-    refuse(seriesLimitErrors.unwritable);
+    refuseAtLimit(seriesLimitErrors.unwritable);
   return compactions;
 }
 

@@ -1,6 +1,6 @@
 // Error replies of the time series commands. Those in `seriesErrors` have RedisTimeSeries' texts, some of which have no code.
 
-import { CommandError } from "../../base/budget.ts";
+import { BudgetError, CommandError } from "../../base/budget.ts";
 import { errors } from "../../resp/errors.ts";
 import { rulesMax } from "../../values/time-series/rule.ts";
 import { timeMax } from "../../values/time-series/samples.ts";
@@ -8,6 +8,11 @@ import { timeMax } from "../../values/time-series/samples.ts";
 /** Ends the command with an error reply. It must not have changed anything or begun its reply. */
 export function refuse(text: string): never {
   throw new CommandError(text);
+}
+
+/** As `refuse`, for an error that Redis would not give. It also stops the transaction or script that the command is in. */
+export function refuseAtLimit(text: string): never {
+  throw new BudgetError(text);
 }
 
 export const seriesErrors = {

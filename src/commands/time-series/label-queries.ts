@@ -13,7 +13,7 @@ import { isPinned, pinnedSlot } from "../../shard-state/pins.ts";
 import { WorkingMemory } from "../../values/working-memory.ts";
 import { answerInSlices, slicedRead } from "../sliced-read.ts";
 import { mayUseKeys, seriesCommand } from "./definition.ts";
-import { refuse, seriesErrors, seriesLimitErrors } from "./errors.ts";
+import { refuse, refuseAtLimit, seriesErrors, seriesLimitErrors } from "./errors.ts";
 import { decodeFound, encodeFound, type FoundSeries } from "./found-series.ts";
 import { type Grouping, groupsOf, readGrouping } from "./grouping.ts";
 import { type Condition, matchingKeys, readConditions } from "./label-filter.ts";
@@ -119,7 +119,7 @@ function ownSlotsOf({ dbIndex, keyspace }: DataContext): ((slot: number) => bool
   const hasAll = isPinned(pins, dbIndex)
     ? shard.standingOf(pinnedSlot(dbIndex)) === "served"
     : shard.servesAllSlots;
-  if (hasOtherShards(keyspace) && !hasAll) refuse(seriesLimitErrors.otherShards);
+  if (hasOtherShards(keyspace) && !hasAll) refuseAtLimit(seriesLimitErrors.otherShards);
   return (slot) => shard.table.isOwn(slot);
 }
 

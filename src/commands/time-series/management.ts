@@ -12,7 +12,7 @@ import { ruleObjectBytes } from "../../values/time-series/time-series.ts";
 import { compactDeleted, compactionsOf, drawForChange, isDestinationOf, noBacklog } from "./compaction.ts";
 import { addCreationEffects, creationSyntax, newSeries, readCreationOptions } from "./creation-options.ts";
 import { findSeries, seriesCommand, seriesIn } from "./definition.ts";
-import { refuse, seriesErrors, seriesLimitErrors } from "./errors.ts";
+import { refuse, refuseAtLimit, seriesErrors, seriesLimitErrors } from "./errors.ts";
 import { rulesInForce, sourceRuleOf } from "./links.ts";
 import { readAggregation, readTimeRange } from "./range-options.ts";
 import { Words } from "./words.ts";
@@ -93,7 +93,7 @@ const createRule = seriesCommand({
       refuse(seriesErrors.destinationHasSource);
     if (!mayBeLinked(context, key, destinationKey)) refuse(crossShardErrors.linksNeedOneSlot);
     const rules = rulesInForce(context, key, source.value);
-    if (rules.length >= rulesMax) refuse(seriesLimitErrors.rules);
+    if (rules.length >= rulesMax) refuseAtLimit(seriesLimitErrors.rules);
     context.budget.grow(ruleObjectBytes + key.length + destinationKey.length);
     source.value.setLinks([...rules, rule], null);
     destination.value.setLinks([], flatCopyOf(key));
@@ -183,6 +183,6 @@ function readRule(words: Words): Rule {
   const { at, aggregations, durationMs } = readAggregation(words) ?? words.refuseArity();
   const alignment = args.length === 6 ? 0 : (words.timeAt(at + 3) ?? refuse(seriesErrors.ruleAlignment));
   if (aggregations.length > 1) refuse(seriesErrors.ruleAggregations);
-  if (alignment > timeMax) refuse(seriesLimitErrors.time);
+  if (alignment > timeMax) refuseAtLimit(seriesLimitErrors.time);
   return new Rule(flatCopyOf(args[2]!), aggregations[0]!, durationMs, Number(alignment));
 }

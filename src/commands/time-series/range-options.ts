@@ -4,7 +4,7 @@ import { int64Max } from "../../base/numbers/parse-integer.ts";
 import { type Aggregation, aggregationNamed } from "../../values/time-series/aggregations.ts";
 import type { TimeRange } from "../../values/time-series/reading.ts";
 import { timeMax } from "../../values/time-series/samples.ts";
-import { refuse, seriesErrors, seriesLimitErrors } from "./errors.ts";
+import { refuse, refuseAtLimit, seriesErrors, seriesLimitErrors } from "./errors.ts";
 import type { Words } from "./words.ts";
 
 export interface Bucketing {
@@ -74,7 +74,7 @@ export function readAggregation(words: Words): AggregationOption | null {
     return aggregationNamed(name) ?? refuse(seriesErrors.unknownAggregation);
   });
   if (duration <= 0) refuse(seriesErrors.duration);
-  if (duration > timeMax) refuse(seriesLimitErrors.time);
+  if (duration > timeMax) refuseAtLimit(seriesLimitErrors.time);
   return { at, aggregations, durationMs: Number(duration) };
 }
 

@@ -124,8 +124,8 @@ export class Coordinator {
 
   /** The share of each shard in a call that splits by key; null for other calls, and if a slot has no owner. */
   splitOf(call: FoundCall): KeySplit | null {
-    const split = call.command.split?.(call, this.#layout());
-    if (split === undefined || split.steps.length === 0) return null;
+    const split = call.command.split?.(call, this.#layout()) ?? null;
+    if (split === null || split.steps.length === 0) return null;
     const shares = foundCalls(this.#options.commands, split.steps);
     const isValid =
       shares.length === split.steps.length && split.steps.every(({ shardId }) => shardId !== "");

@@ -2,7 +2,7 @@
 // compaction rule. A link counts only while both values name each other, so deleting a key changes no other. On several shards linked keys
 // share a slot, a transaction that locks one locks the others too, and they travel when a gathered transaction needs them.
 
-import { CommandError } from "../../base/budget.ts";
+import { BudgetError, CommandError } from "../../base/budget.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
@@ -63,7 +63,7 @@ function reachAny(context: DataContext, key: string, link: string): KeyEntry | u
 /** As `reachLink`, and throws BudgetError for a key on another shard. */
 export function requireLink(context: DataContext, key: string, link: string): KeyEntry | undefined {
   const entry = reachLink(context, key, link);
-  if (entry === null) throw new CommandError(crossShardErrors.linkOnOtherShard(link));
+  if (entry === null) throw new BudgetError(crossShardErrors.linkOnOtherShard(link));
   return entry;
 }
 
@@ -73,7 +73,7 @@ export function requireNewLink(context: DataContext, key: string, link: string):
   const entry = requireLink(context, key, link);
   if (keyspace.shard === null || part !== null) return entry;
   const [call] = foundCalls(commands, [{ dbIndex, args: ["del", link] }]);
-  if (lockedKeyOf(keyspace, call!) !== null) throw new CommandError(crossShardErrors.keysLocked);
+  if (lockedKeyOf(keyspace, call!) !== null) throw new BudgetError(crossShardErrors.keysLocked);
   return entry;
 }
 

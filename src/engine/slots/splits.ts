@@ -33,7 +33,8 @@ export interface Split {
   merge(replies: readonly string[]): string;
 }
 
-export type Splitter = (call: FoundCall, layout: Layout) => Split;
+/** Null if this call has to run as a whole on one shard. */
+export type Splitter = (call: FoundCall, layout: Layout) => Split | null;
 
 /** The step that runs `args` where `key` is. */
 export function stepAt({ dbIndex }: InnerCall, layout: Layout, key: string, args: readonly string[]): Step {

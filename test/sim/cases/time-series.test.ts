@@ -52,6 +52,16 @@ test.each(["standalone", "redirect"])(
     for (const tag of ["a", "b"]) expect(text(one, `TS.GET {${tag}}new_MAX_1000`)).toContain("1");
     expect(text(one, "TS.QUERYINDEX aggregation=MAX").match(/new_MAX/g)).toHaveLength(2);
 
+    // A timestamp beyond the limit keeps the other shard from storing its sample: alone, in a pipeline and in a transaction.
+    const late = `TS.MADD {a}new 2000 777 {b}new ${2 ** 53} 1`;
+    expect(text(one, late)).toContain("is limited to");
+    expect(text(one, "SET {a}piped 1", "SET {b}piped 1", late, late, "SET {b}piped 2")).toContain(
+      "is limited to",
+    );
+    expect(text(one, "MULTI", "DEL {a}piped", late, "EXEC")).toContain("EXECABORT");
+    expect(text(one, "TS.GET {a}new")).not.toContain("777");
+    expect(text(one, "EXISTS {a}piped")).toContain("1");
+
     one.ask("DEL {a}gone");
     expect(text(one, "TS.GET {b}left LATEST")).toContain("is not on this shard");
     expect(text(one, "TS.DELETERULE {a}gone {b}left")).toContain("the key does not exist");

@@ -27,7 +27,7 @@ const checksumBytes = 8;
 const unpackedBytesMax = 2 * stringBytesMax;
 
 /** What bounds the reading of a payload in a command. */
-export type PayloadLimits = Pick<RdbInput, "budget" | "checkMemory">;
+export type PayloadLimits = Pick<RdbInput, "budget" | "checkMemory" | "refuseAtLimit">;
 
 /** The payload for `value`; null when it would be longer than any argument may be, so that nobody could restore it. See `RdbOutput.keepsLinks`. */
 export function dumpOf(
@@ -113,6 +113,7 @@ function valueIn(
   input.level = level;
   input.budget = limits.budget ?? input.budget;
   input.checkMemory = limits.checkMemory ?? input.checkMemory;
+  input.refuseAtLimit = limits.refuseAtLimit ?? null;
   input.unpackedBytesLeft = unpackedBytesMax;
   input.push(payload.subarray(1, -versionBytes - checksumBytes));
   input.end();

@@ -58,8 +58,12 @@ export function isIntactPayload(payload: Buffer, level: number): boolean {
 }
 
 /** The sources in an intact payload; null when something else is in it, or far too much. */
-export function librarySources(payload: Buffer): string[] | null {
+export function librarySources(
+  payload: Buffer,
+  refuseAtLimit: RdbInput["refuseAtLimit"] = null,
+): string[] | null {
   const input = new RdbInput();
+  input.refuseAtLimit = refuseAtLimit;
   input.unpackedBytesLeft = unpackedBytesMax;
   input.push(payload.subarray(0, -tailBytes));
   input.end();

@@ -1,5 +1,6 @@
 // DUMP and RESTORE: the value of a key as bytes that vlot and Redis restore. The format is in rdb/dump.ts.
 
+import { BudgetError } from "../../base/budget.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
@@ -39,7 +40,7 @@ const dump = dataCommand({
     const payload = withSeenTimes(context, args[1]!, entry.value, (value) =>
       payloadOf(value, keyspace.level, false, new WorkingMemory(budget)),
     );
-    if (payload === null) return reply.error(errors.stringTooLong);
+    if (payload === null) return context.attempts.refuseCall(errors.stringTooLong);
     // A script's reply has no guard, and the payload is copied twice on its way there.
     if (isForScript) requireUnlessSmall(budget, 2 * payload.length);
     answerPayload(reply, payload, true);
@@ -83,6 +84,7 @@ const restoreFacts: Declaration<DataCommand> = {
     const value = restoredValue(payload, context.keyspace.level, {
       budget: context.budget,
       checkMemory: (bytes) => checkMemoryFor(context, bytes),
+      refuseAtLimit: refusePayload,
     });
     if (value === null) return reply.error(errors.badDataFormat);
     if (value instanceof HashValue) value.expireFields(context.keyspace.dueMs);
@@ -116,6 +118,11 @@ const restoreAsking = dataCommand({
   effects: "result",
   categories: ["keyspace", "dangerous"],
 });
+
+/** For a value that Redis would take, but that is beyond a limit of its type. */
+function refusePayload(): never {
+  throw new BudgetError(errors.badDataFormat);
+}
 
 /** The value of any module counts as a JSON document unless it is known to be of another type, as it did at feature level 14. */
 function moduleTypeIn(args: readonly string[], level: number): TypeRecord | undefined {

@@ -90,8 +90,8 @@ function* readFilter(input: RdbInput, version: number): Steps<BloomFilter | null
       exponent: yield* readUnsignedPart(input),
     };
     bitBytes += shape.bytes;
-    if (bitBytes > sketchBytesMax || !isSound({ options, expansion, subFilters: [{ shape, count: 0 }] }))
-      return null;
+    if (!isSound({ options, expansion, subFilters: [{ shape, count: 0 }] })) return null;
+    if (input.exceeds(bitBytes > sketchBytesMax)) return null;
     input.checkMemory(bitBytes);
     const bytes = yield* readBytesPart(input);
     if (bytes.length !== shape.bytes) return null;

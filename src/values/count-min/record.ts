@@ -51,7 +51,7 @@ function* writeSketch(output: RdbOutput, { counters, depth, total, width }: Coun
 function* readSketch(input: RdbInput): Steps<CountMinSketch | null> {
   const grid = { width: yield* readUnsignedPart(input), depth: yield* readUnsignedPart(input) };
   const total = yield* readUint64Part(input);
-  if (grid.width === 0 || grid.depth === 0 || dataBytesFor(grid) > sketchBytesMax) return null;
+  if (grid.width === 0 || grid.depth === 0 || input.exceeds(dataBytesFor(grid) > sketchBytesMax)) return null;
   input.checkMemory(dataBytesFor(grid));
   const counters = yield* readRowPart(input, grid.width * grid.depth * counterBytes);
   return counters === null ? null : new CountMinSketch(grid, total, counters);

@@ -69,8 +69,9 @@ function* readFilter(input: RdbInput): Steps<CuckooFilter | null> {
     expansion: yield* readUnsignedPart(input),
   };
   const header = { settings, itemCount, deletionCount, subFilterCount };
-  const dataBytes = isSound(header) ? dataBytesFor(settings, subFilterCount) : Infinity;
-  if (dataBytes === Infinity) return null;
+  if (!isSound(header)) return null;
+  const dataBytes = dataBytesFor(settings, subFilterCount);
+  if (input.exceeds(dataBytes === Infinity)) return null;
   input.checkMemory(dataBytes);
   const rows: PagedBytes[] = [];
   for (let buckets = bucketCount; rows.length < subFilterCount; buckets *= settings.expansion) {

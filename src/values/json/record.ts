@@ -1,7 +1,6 @@
 // The JSON type's record in the table of value types. In RDB files and DUMP payloads a document is a value of the module ReJSON-RL: its id,
 // one string, and an end mark. The string is JSON text in versions 2 and 3 of the module's format, and CBOR in version 4.
 
-import type { Budget } from "../../base/budget.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { documentsLevel } from "../../base/version.ts";
 import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
@@ -12,7 +11,7 @@ import type { CollectionRecord } from "../value-type.ts";
 import { decodeCbor } from "./cbor.ts";
 import { jsonPieces } from "./format.ts";
 import { JsonValue, packedBytesMax } from "./json-value.ts";
-import { documentBytesMax, JsonError } from "./json.ts";
+import { documentBytesMax, JsonError, JsonLimitError } from "./json.ts";
 import { parseWithin } from "./parse.ts";
 import { Size } from "./sizes.ts";
 
@@ -68,18 +67,19 @@ function* writeDocument(output: RdbOutput, { transientRoot: root }: JsonValue): 
 }
 
 function* readDocument(input: RdbInput, version: number): Steps<JsonValue | null> {
-  return documentIn(yield* readBytesPart(input), version, input.budget);
+  return documentIn(yield* readBytesPart(input), version, input);
 }
 
-function documentIn(bytes: Buffer, version: number, budget: Budget): JsonValue | null {
+function documentIn(bytes: Buffer, version: number, input: RdbInput): JsonValue | null {
+  const { budget } = input;
   budget.allowDocuments();
   try {
     const root =
       version === cborVersion ? decodeCbor(bytes, budget) : parseWithin(budget, byteStringOf(bytes)).value;
     const size = Size.of(root);
-    return size.bytes > documentBytesMax ? null : JsonValue.of(root, size);
+    return input.exceeds(size.bytes > documentBytesMax) ? null : JsonValue.of(root, size);
   } catch (error) {
-    if (error instanceof JsonError) return null;
+    if (input.exceeds(error instanceof JsonLimitError) || error instanceof JsonError) return null;
     throw error;
   }
 }

@@ -40,6 +40,8 @@ export class RdbInput {
   budget = new Budget();
   /** To be called before a value of so many bytes is allocated on the word of a header. For RESTORE, it may throw BudgetError. */
   checkMemory: (bytes: number) => void = anyMemory;
+  /** For RESTORE: throws BudgetError. See `exceeds`. */
+  refuseAtLimit: (() => never) | null = null;
   /** For the one value of a payload in a command; null until `follow` needs it. */
   #memory: WorkingMemory | null = null;
   #followedBytes = 0;
@@ -85,6 +87,12 @@ export class RdbInput {
     if (grownBytes <= 0) return;
     this.#followedBytes += grownBytes;
     memory.add(grownBytes);
+  }
+
+  /** Returns `isBeyondLimit`, the result of checking a limit that Redis does not have. In a command, it throws BudgetError if that is true. */
+  exceeds(isBeyondLimit: boolean): boolean {
+    if (isBeyondLimit) this.refuseAtLimit?.();
+    return isBeyondLimit;
   }
 
   /** The checksum of all that has been read. */

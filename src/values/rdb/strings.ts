@@ -109,7 +109,7 @@ function* readCompressed(input: RdbInput): Steps<Buffer> {
   checkStringLength(input, Math.max(packedLength, length));
   input.unpackedBytesLeft -= length;
   input.unpackedBytes += length;
-  if (input.unpackedBytesLeft < 0)
+  if (input.exceeds(input.unpackedBytesLeft < 0))
     throw new RdbError("UNSUPPORTED", input.offset, "too much compressed text");
   input.budget.reserve(Math.max(0, length - packedLength));
   const offset = input.offset;
@@ -119,7 +119,7 @@ function* readCompressed(input: RdbInput): Steps<Buffer> {
 }
 
 function checkStringLength(input: RdbInput, length: number): void {
-  if (length <= stringBytesMax) return;
+  if (!input.exceeds(length > stringBytesMax)) return;
   const limit = `the longest string of vlot has ${stringBytesMax}`;
   throw new RdbError("UNSUPPORTED", input.offset, `a string of ${length} bytes in ${input.place}; ${limit}`);
 }

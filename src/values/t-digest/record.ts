@@ -61,7 +61,8 @@ function* writeDigest(output: RdbOutput, digest: TDigest): Chunks {
 
 function* readDigest(input: RdbInput): Steps<TDigest | null> {
   const compression = yield* readDoublePart(input);
-  if (!Number.isInteger(compression) || compression < 1 || compression > compressionMax) return null;
+  if (!Number.isInteger(compression) || compression < 1 || input.exceeds(compression > compressionMax))
+    return null;
   const header = new Header(compression);
   header.min = yield* readDoublePart(input);
   header.max = yield* readDoublePart(input);

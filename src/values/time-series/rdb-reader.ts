@@ -57,7 +57,7 @@ export function* readRdbSeries(input: RdbInput, version: number): Steps<TimeSeri
   series.labels = labels;
   const rules = new Map<string, Rule>();
   for (let left = yield* readUnsignedPart(input); left > 0; left--) {
-    const rule = left > rulesMax ? null : yield* readRule(input, version);
+    const rule = input.exceeds(left > rulesMax) ? null : yield* readRule(input, version);
     if (rule === null || rules.has(rule.destination)) return null;
     rules.set(rule.destination, rule);
   }
@@ -104,8 +104,9 @@ function* readRule(input: RdbInput, version: number): Steps<Rule | null> {
   const alignment = version < rdbVersions.alignment ? 0 : yield* readUnsignedPart(input);
   const aggregation = aggregations[(yield* readUnsignedPart(input)) - 1];
   const openFrom = yield* readUint64Part(input);
-  if (aggregation === undefined || durationMs < 1 || Math.max(durationMs, alignment) > timeMax) return null;
-  if (openFrom > timeMax && openFrom !== uint64Max) return null;
+  if (aggregation === undefined || durationMs < 1 || input.exceeds(Math.max(durationMs, alignment) > timeMax))
+    return null;
+  if (input.exceeds(openFrom > timeMax && openFrom !== uint64Max)) return null;
   const rule = new Rule(destination, aggregation, durationMs, alignment);
   rule.openFrom = openFrom === uint64Max ? noBucket : Number(openFrom);
   rule.hasSamples = version < rdbVersions.nan || (yield* readUnsignedPart(input)) !== 0;
@@ -128,7 +129,7 @@ function* readSamples(input: RdbInput, series: TimeSeries): Steps<boolean> {
   series.chunks.add(new Chunk(Math.min(series.settings.chunkBytes, chunkSizeMax)));
   for (let left = yield* readUnsignedPart(input); left > 0; left--) {
     const time = yield* readUnsignedPart(input);
-    if (time > timeMax || !series.isAfterLast(time)) return false;
+    if (input.exceeds(time > timeMax) || !series.isAfterLast(time)) return false;
     input.budget.spend(stepsPerDividedSample);
     series.put(time, yield* readDoublePart(input), "last");
     input.checkMemory(series.dataBytes);
@@ -158,7 +159,7 @@ function* readCompressed(input: RdbInput, series: TimeSeries): Steps<boolean> {
   // A time that the decoder does not reach stays out of order.
   samples.times[count - 1] = -1;
   decodeSamples(codes, codes.length, end.copyFrom(chunk.start()), samples);
-  if (end.bitCount !== bitCount || end.trailing < 0 || !areInOrder(series, samples)) return false;
+  if (end.bitCount !== bitCount || end.trailing < 0 || !areInOrder(input, series, samples)) return false;
   if (sizeBytes > keptChunkBytesMax || count > chunkSamplesMax) return addDivided(input, series, samples);
   chunk.page.count = count;
   chunk.setCodes(codes);
@@ -181,7 +182,7 @@ function* readUncompressed(input: RdbInput, series: TimeSeries): Steps<boolean> 
     samples.times[index] = bytes.readUInt32LE(at + 4) * 0x1_0000_0000 + bytes.readUInt32LE(at);
     samples.values[index] = bytes.readDoubleLE(at + 8);
   }
-  if (!areInOrder(series, samples)) return false;
+  if (!areInOrder(input, series, samples)) return false;
   if (sizeBytes > keptChunkBytesMax) return addDivided(input, series, samples);
   series.chunks.add(Chunk.of(samples, 0, count, sizeBytes));
   return true;
@@ -197,10 +198,11 @@ function samplesFor({ budget }: RdbInput, count: number): Samples {
 }
 
 /** Whether the times rise, from after the last of `series` to at most `timeMax`. */
-function areInOrder(series: TimeSeries, { count, times }: Samples): boolean {
+function areInOrder(input: RdbInput, series: TimeSeries, { count, times }: Samples): boolean {
   let last = series.size === 0 ? -1 : series.lastTime;
-  for (let at = 0; at < count; last = times[at++]!) if (!(times[at]! > last)) return false;
-  return last <= timeMax;
+  for (let at = 0; at < count; last = times[at++]!)
+    if (!(times[at]! > last) || input.exceeds(times[at]! > timeMax)) return false;
+  return true;
 }
 
 function addDivided({ budget }: RdbInput, series: TimeSeries, { count, times, values }: Samples): true {

@@ -89,7 +89,7 @@ function* readSketch(input: RdbInput): Steps<TopK | null> {
     depth: yield* readUnsignedPart(input),
     decay: yield* readDoublePart(input),
   };
-  if (!isSound(settings)) return null;
+  if (input.exceeds(dataBytesFor(settings) === Infinity) || !isSound(settings)) return null;
   input.checkMemory(dataBytesFor(settings));
   const buckets = yield* readRowPart(input, settings.width * settings.depth * bucketBytes);
   if (buckets === null) return null;
@@ -104,7 +104,7 @@ function* readSketch(input: RdbInput): Steps<TopK | null> {
     // RedisBloom cuts an item at its first zero byte, so two of them can have become equal.
     if (isVacant || sketch.heap.has(item)) continue;
     sketch.heap.put({ index, count: places.readUInt32LE(index * placeBytes + countOffset), item });
-    if (sketch.dataBytes > sketchBytesMax) return null;
+    if (input.exceeds(sketch.dataBytes > sketchBytesMax)) return null;
   }
   return sketch;
 }

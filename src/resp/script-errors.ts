@@ -5,6 +5,9 @@ import { humanBytes } from "../base/numbers/human-bytes.ts";
 export const scriptErrors = {
   refusedAfterStop:
     "ERR This script was stopped at script-max-steps less than a minute ago, and is refused until that minute has passed. Look for an endless loop in it",
+  // Manual: A table that contains itself gets this error too.
+  nestedTooDeeply:
+    "ERR reached lua stack limit: the tables that a script returns may be nested 100 deep. The script has changed nothing",
 } as const;
 
 export const scriptErrorFor = {

@@ -17,7 +17,7 @@ import { type Image, ImageDelta } from "./image-delta.ts";
 import { type ScriptLimits, tightLimits } from "./limits.ts";
 import loading from "./loading.lua" with { type: "text" };
 import { LuaMachine, type MachineHost, MachineFault, type ReplyPlace } from "./lua-machine.ts";
-import { errorAt, type ReplySink, readValue } from "./value-reader.ts";
+import { errorAt, isCutAtDepth, type ReplySink, readValue } from "./value-reader.ts";
 import { replyBytesMax, ValueWriter } from "./value-writer.ts";
 import { bootstrapOf, redisVersionIn, type Variant } from "./variants.ts";
 import { exchange } from "./write-marks.ts";
@@ -111,9 +111,13 @@ const noArguments: ScriptArguments = {
 
 /**
  * How a run ended: with its reply; or without, because it had taken all steps that it may, or because no room was left in the engine
- * for a reply or for the script's own calls within calls, or because it needed more than `ScriptHost.heapBytesMax`.
+ * for a reply or for the script's own calls within calls, or because it needed more than `ScriptHost.heapBytesMax`. A reply
+ * that is nested too deeply ends only a run that `isWhole`; any other replies with an error in the place of the inner tables.
  */
-export type Outcome = "replied" | "stopped" | "overflowed" | "lacked-memory";
+export type Outcome = "replied" | "stopped" | "overflowed" | "lacked-memory" | "nested-too-deeply";
+
+/** The error text of `compile` for a script or a library that is beyond `tightLimits`. */
+export const tooCostlyToCompile = "it takes too long, or too much memory";
 
 /** For long texts that the host hashes or logs. */
 const bytesPerStep = 4;
@@ -186,9 +190,7 @@ export class ScriptEngine {
     this.#source = null;
     if (outcome === "replied") return problem.text;
     const isEndless = outcome === "stopped" && source.register !== undefined;
-    return isEndless
-      ? "registering functions: ERR FUNCTION LOAD timeout"
-      : "it takes too long, or too much memory";
+    return isEndless ? "registering functions: ERR FUNCTION LOAD timeout" : tooCostlyToCompile;
   }
 
   /** Runs a program to its end, and gives what it returns to `sink`, if there is one. A run cannot begin within another. */
@@ -241,8 +243,10 @@ export class ScriptEngine {
     if (this.hasFailed && machine.hasLackedMemory) return "lacked-memory";
     if (this.#host?.isWhole === true) {
       if (machine.hasLackedMemory || machine.hasUsedAllMemory) return overflowOf(machine);
+      const length = machine.lengthOfResult(result);
+      if (isCutAtDepth(machine.bytes, replyAt, length)) return "nested-too-deeply";
       this.#host.heapBytesMax?.(machine.heapBytes);
-      this.#host.chargeReply?.(machine.lengthOfResult(result));
+      this.#host.chargeReply?.(length);
     }
     if (sink === null || this.#host?.isAbandoned === true) return "replied";
     if (error === null) readValue(machine.bytes, replyAt, this.#writer.protocol, sink);

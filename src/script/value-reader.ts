@@ -4,6 +4,12 @@ import { assert } from "../base/assert.ts";
 import { int64Max, int64Min } from "../base/numbers/parse-integer.ts";
 import { valueKinds } from "./value-writer.ts";
 
+/** As in bootstrap.lua, which puts an error with this text in the place of a table that is nested deeper. */
+const nestingMax = 100;
+const cutText = "ERR reached lua stack limit";
+/** A kind, and a length or a count. */
+const headBytes = 5;
+
 /** Takes a reply, call by call; strings are byte strings. */
 export interface ReplySink {
   nil(): void;
@@ -76,6 +82,21 @@ export function readValue(bytes: Buffer, at: number, protocol: 2 | 3, sink: Repl
 /** The text of the value at `at` if that is an error that the script has returned or raised; else null. */
 export function errorAt(bytes: Buffer, at: number): string | null {
   return bytes[at] === valueKinds.error ? cString(bytes, at + 5, at + 5 + bytes.readUInt32LE(at + 1)) : null;
+}
+
+/** Whether the value of `length` bytes at `at` had tables beyond `nestingMax`. O(values in it). */
+export function isCutAtDepth(bytes: Buffer, at: number, length: number): boolean {
+  // A map takes two of Lua's tables.
+  if (length < (nestingMax / 2) * headBytes) return false;
+  for (let next = at; next < at + length;) {
+    const kind = bytes[next];
+    const count = bytes.readUInt32LE(next + 1);
+    next += headBytes;
+    if (kind === valueKinds.error && bytes.latin1Slice(next, next + count) === cutText) return true;
+    const isTable = kind === valueKinds.array || kind === valueKinds.map || kind === valueKinds.set;
+    if (!isTable && kind !== valueKinds.nil) next += count;
+  }
+  return false;
 }
 
 function readValues(bytes: Buffer, at: number, protocol: 2 | 3, sink: ReplySink): number {

@@ -18,7 +18,13 @@ import { asksForResend } from "../../resp/unavailability.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import type { User } from "../../engine/permissions/user.ts";
 import { restrictedCaller } from "../../engine/permissions/users.ts";
-import { type DataCommand, goesThroughLog, isForScripts, type LocalCommand } from "../../engine/command.ts";
+import {
+  type CommandFacts,
+  type DataCommand,
+  goesThroughLog,
+  isForScripts,
+  type LocalCommand,
+} from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { FoundCommand } from "../../engine/table.ts";
 import { WorkMeter } from "../../engine/limits/meter.ts";
@@ -263,7 +269,7 @@ export class CommandHost implements ScriptHost {
   }
 
   #refusal(found: FoundCommand, args: GivenArguments): string | null {
-    if (!this.#allowed.has(found) && this.#isNeverAllowed(found)) return errors.scriptCommandRefused;
+    if (!this.#allowed.has(found) && this.#isNeverAllowed(found)) return this.#refuseCommand(found.command);
     const denial = this.#restricted === null ? null : denialFor(this.#restricted, found, args, this.#dbIndex);
     if (denial !== null) {
       this.#context?.denied({ context: "lua", denial, found, args: stringsOf(args) });
@@ -290,6 +296,12 @@ export class CommandHost implements ScriptHost {
     return false;
   }
 
+  /** The error reply to a command that scripts cannot call. If those of Redis can, it stops the operation. */
+  #refuseCommand(command: CommandFacts): string {
+    if (isForScripts(command)) this.#context!.attempts.stopAtLimit(errors.scriptCommandRefused);
+    return errors.scriptCommandRefused;
+  }
+
   #lookupProblem([name = "", subname]: readonly string[]): string {
     const commands = this.#context?.commands;
     if (commands?.isLaterThan(this.#commandLevel, name) === true) return errors.scriptCommandUnknown;
@@ -300,7 +312,7 @@ export class CommandHost implements ScriptHost {
   }
 
   #answerHere(command: LocalCommand, args: readonly string[], reply: Reply): void {
-    if (command.runInScript === undefined) return reply.error(errors.scriptCommandRefused);
+    if (command.runInScript === undefined) return reply.error(this.#refuseCommand(command));
     const { keyspace, nowMs } = this.#context!;
     const context = { keyspace, nowMs, reply, dbIndex: this.#dbIndex };
     command.runInScript(context, args);

@@ -10,7 +10,7 @@ import { errors } from "../../resp/errors.ts";
 import { type Command, type DataCommand, type Declaration, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { compiledFactor, compiledScript, knownScript, type Script } from "../../engine/scripts/programs.ts";
-import { keyCountOf, runScript } from "./run.ts";
+import { keyCountOf, runScript, refuseProgram } from "./run.ts";
 import { commandFamily } from "../family.ts";
 import { shaOfText } from "./script-id.ts";
 
@@ -67,7 +67,7 @@ function runBody(context: DataContext, args: Arguments, isReadOnly: boolean): vo
   const isNew = keyspace.definitions.get("script", sha) === undefined;
   if (isNew) context.budget.require(body.length * compiledFactor);
   const script = compiledScript(sha, body, keyspace.level, !context.caller.mayRunLong);
-  if (typeof script === "string") return reply.error(script);
+  if (typeof script === "string") return refuseProgram(context, script);
   // On a full cluster it runs without being kept, because it may delete keys.
   if (isNew && !isReadOnly && context.isLogged && context.allowance.mayGrow(body.length))
     keepPassing(keyspace.definitions, sha, body);

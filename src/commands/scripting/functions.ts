@@ -1,5 +1,6 @@
 // FUNCTION: the libraries whose functions FCALL runs. Their sources are part of the replicated state.
 
+import { BudgetError } from "../../base/budget.ts";
 import { matchesGlob } from "../../base/glob.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -16,6 +17,7 @@ import { helpSubcommand } from "../help.ts";
 import { readLibraryText, scriptFlags } from "../../engine/scripts/first-line.ts";
 import { defineLibraries, librariesOf } from "./libraries.ts";
 import { type Library, newLibrary } from "../../engine/scripts/programs.ts";
+import { refuseProgram } from "./run.ts";
 import { isFlush } from "./scripts.ts";
 import { addAllLibraries } from "../../engine/effects/rewrites.ts";
 
@@ -38,7 +40,8 @@ const load = dataCommand({
   goesByLevel: true,
   syntax: "[REPLACE] function-code",
   tips: everywhere,
-  run({ reply, keyspace, caller, effects, dbIndex }, args) {
+  run(context, args) {
+    const { reply, keyspace, caller, effects, dbIndex } = context;
     const { definitions, level } = keyspace;
     const isOlder = !caller.mayRunLong;
     const options = args.slice(2, -1);
@@ -51,7 +54,7 @@ const load = dataCommand({
       return reply.error(errorFor.libraryExists(read.name));
     }
     const library = newLibrary(source, level, isOlder);
-    if (typeof library === "string") return reply.error(library);
+    if (typeof library === "string") return refuseProgram(context, library);
     const problem = defineLibraries(definitions, [library], { isOlder, level });
     if (problem !== null) return reply.error(problem);
     effects.add(dbIndex, ["FUNCTION", "LOAD", "REPLACE", source]);
@@ -205,13 +208,13 @@ const restore = dataCommand({
     }
     const payload = Buffer.from(args[2] ?? "", "latin1");
     if (!isIntactPayload(payload, keyspace.level)) return reply.error(errors.payloadNotIntact);
-    const sources = librarySources(payload);
+    const sources = librarySources(payload, refusePayload);
     if (sources === null) return reply.error(errors.functionRestoreFailed);
     const isOlder = !caller.mayRunLong;
     const libraries = new Map<string, Library>();
     for (const source of sources) {
       const library = newLibrary(source, keyspace.level, isOlder);
-      if (typeof library === "string") return reply.error(library);
+      if (typeof library === "string") return refuseProgram(context, library);
       const isThere = policy === "append" && keyspace.definitions.get("library", library.name) !== undefined;
       if (isThere || libraries.has(library.name)) {
         return reply.error(errorFor.restoredLibraryExists(library.name));
@@ -246,3 +249,8 @@ export const functionCommands: readonly Command[] = [
     subcommands: [deleteLibrary, dump, flush, help, kill, list, load, restore, stats],
   }),
 ];
+
+/** For a payload that Redis would take, but that is too large when it is decompressed. */
+function refusePayload(): never {
+  throw new BudgetError(errors.functionRestoreFailed);
+}

@@ -4,7 +4,7 @@
 import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { configuredLimits, type ScriptLimits, tightLimits, wideLimits } from "../../script/limits.ts";
-import type { Program, ScriptArguments } from "../../script/script-engine.ts";
+import { type Program, type ScriptArguments, tooCostlyToCompile } from "../../script/script-engine.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { Level19Room } from "../../engine/limits/level-19-room.ts";
 import { shortageOf } from "../../engine/limits/memory-guard.ts";
@@ -42,6 +42,12 @@ export function keyCountOf(args: Arguments, notANumber: string): number | string
   if (count === null) return notANumber;
   if (count > args.length - firstKeyAt) return errors.keyCountTooHigh;
   return count < 0 ? errors.keyCountNegative : Number(count);
+}
+
+/** Replies with the error of compiling a script or a library. If a limit has caused it, that stops a transaction. */
+export function refuseProgram({ attempts, reply }: DataContext, error: string): void {
+  if (error.endsWith(tooCostlyToCompile)) attempts.refuseCall(error);
+  else reply.error(error);
 }
 
 /** The command that runs a script. With `isReadOnly` that may change nothing. */
@@ -100,6 +106,7 @@ function runOnce(context: DataContext, runnable: Runnable, call: ScriptCall): vo
   if (attempts.isStopped)
     return context.mayWait ? undefined : reply.error(crossShardErrors.scriptNeedsShards);
   if (outcome === "overflowed") attempts.refuseCall(errors.scriptOverflowed);
+  if (outcome === "nested-too-deeply") attempts.refuseCall(scriptErrors.nestedTooDeeply);
   if (outcome === "lacked-memory")
     attempts.refuseCall(scriptErrorFor.lackedMemory(engines[program.variant].heapBytesMax));
   if (outcome !== "stopped") return;

@@ -18,6 +18,7 @@ import { firstErrorOrFirst, onEveryShard } from "../../engine/slots/splits.ts";
 import { helpSubcommand } from "../help.ts";
 import { bodyOf } from "./evaluation.ts";
 import { compiledFactor, compiledScript } from "../../engine/scripts/programs.ts";
+import { refuseProgram } from "./run.ts";
 
 /** Whether `args`, a container's word and `flush` before them, are complete. */
 export function isFlush(args: readonly string[]): boolean {
@@ -41,7 +42,8 @@ const load = dataCommand({
   syntax: "script",
   permitsGateway: () => true,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  run({ budget, reply, keyspace, caller }, args) {
+  run(context, args) {
+    const { budget, reply, keyspace, caller } = context;
     const body = args[2] ?? "";
     const sha = sha1Hex(body);
     if (keyspace.definitions.get("script", sha) === undefined) {
@@ -49,7 +51,7 @@ const load = dataCommand({
       budget.require(body.length * compiledFactor);
     }
     const script = compiledScript(sha, body, keyspace.level, !caller.mayRunLong);
-    if (typeof script === "string") return reply.error(script);
+    if (typeof script === "string") return refuseProgram(context, script);
     if (keyspace.definitions.get("script", sha) !== body) keyspace.definitions.set("script", sha, body);
     reply.bulk(sha);
   },

@@ -114,8 +114,9 @@ export function pickElements<Value extends Collection & Positioned>(
   if (BigInt(count) < -int64Max) return reply.error(errorFor.outOfRangeBetween(-int64Max, int64Max));
   const rest = args.length > 3 ? elements.rest : undefined;
   if (args.length > 4 || args[3]?.toLowerCase() !== rest?.option) return reply.error(errors.syntax);
-  if (count < -repeatedPicksMax || (rest !== undefined && count > int64Max / 2n))
+  if (rest !== undefined && (count > int64Max / 2n || count < -int64Max / 2n))
     return reply.error(errors.outOfRange);
+  if (count < -repeatedPicksMax) return context.attempts.refuseCall(errors.outOfRange);
   const entry = readCollection(context, args[1] ?? "", elements.type);
   if (entry === null) return;
   const size = entry?.value.size ?? 0;

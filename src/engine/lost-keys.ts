@@ -81,17 +81,24 @@ export class LostKeys {
     this.end(call);
   }
 
-  /** As `refusalOf`, for a call within another command. If it is refused in an attempt for keys, the caller must roll that command back. */
-  innerRefusalOf(call: FoundCall, { attempts, isLogged }: DataContext, isOfScript: boolean): string | null {
+  /** As `refusalOf`, for a call within another command. A refusal stops that command, if it can be rolled back. */
+  innerRefusalOf(call: FoundCall, context: DataContext, isOfScript: boolean): string | null {
+    const { attempts, isLogged, part } = context;
     const isReplayed = isLogged && this.wasAnswered;
+    // After SWAPDB, a transaction can reach a lost key that `refusalOf` has not found. One that has run before keeps its other results.
+    const isLimited = attempts.isLimited && part === null && (!isReplayed || this.mayHaveBeenRefused);
     const needed = call.command.script === undefined ? neededKeyAmong(this, call, this.#lost) : null;
     // A script may act on whether the key exists, which is not known either.
     const lost = needed ?? (isReplayed && isOfScript ? this.#lostKeyNamedBy(call) : null);
-    if (isReplayed && attempts.isForKeys) {
+    if (isReplayed && (attempts.isForKeys || isLimited)) {
       for (const key of writtenKeysOf(this.commands, call)) this.#written.push(key);
       this.#isStopped ||= lost !== null;
     } else if (isReplayed && lost !== null) this.#leaveOut(call);
-    return lost === null ? null : refusalFor(lost);
+    if (lost === null) return null;
+    const refusal = refusalFor(lost);
+    if (attempts.isForKeys) attempts.stop(refusal);
+    else if (isLimited) attempts.stopAtLimit(refusal);
+    return refusal;
   }
 
   /** To be called after a logged command that is within no other. */
@@ -160,13 +167,7 @@ export function innerRefusalForLostKey(
   { args, command, dbIndex }: Omit<FoundCall, "args"> & { readonly args: GivenArguments },
   isOfScript: boolean,
 ): string | null {
-  const refusal = context.lostKeys.innerRefusalOf(
-    { command, args: stringsOf(args), dbIndex },
-    context,
-    isOfScript,
-  );
-  if (refusal !== null) context.attempts.stop(refusal);
-  return refusal;
+  return context.lostKeys.innerRefusalOf({ command, args: stringsOf(args), dbIndex }, context, isOfScript);
 }
 
 function refusalFor({ key }: NamedKey): string {

@@ -48,14 +48,15 @@ const setUser = dataCommand({
     const { definitions } = keyspace;
     const name = args[2] as string;
     const problem = userNameProblem(name);
+    if (problem === errors.userNameLength) return context.attempts.refuseCall(problem);
     if (problem !== null) return reply.error(problem);
     const user = usersOf(definitions, commands).draft(name);
     const rules = args.slice(3);
-    const error =
-      user.applyAll(rules, commands) ??
-      laterCommandProblem(rules, commands, keyspace.level) ??
-      laterRuleProblem(rules, keyspace);
+    const error = user.applyAll(rules, commands);
     if (error !== null) return reply.error(error);
+    const tooEarly =
+      laterCommandProblem(rules, commands, keyspace.level) ?? laterRuleProblem(rules, keyspace);
+    if (tooEarly !== null) return context.attempts.refuseCall(tooEarly);
     // A node may see only the state after DELUSER and SETUSER: in a transaction, a snapshot or gossip.
     if (!keyspace.rules.marksUserCreation) user.creation = "";
     else if (name !== defaultUserName && definitions.get("user", name) === undefined)

@@ -152,7 +152,7 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
   if (readers === null) return;
   if (!context.isLogged) return readNothing(context, options, args);
   const counts = readers.map((reader) => deliveredCountMax(context, reader, options));
-  if (counts.includes(null)) return reply.error(feedErrors.tooManyPending);
+  if (counts.includes(null)) return context.attempts.refuseCall(feedErrors.tooManyPending);
   for (const [at, reader] of readers.entries())
     chargeDelivery(
       context,

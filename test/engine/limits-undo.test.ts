@@ -256,19 +256,6 @@ const limits: readonly Case[] = [
     error: "cannot be read",
     places: ["transaction", "script"],
   },
-
-  {
-    name: "a command that only Redis' scripts can call",
-    call: "INFO",
-    error: "not allowed from script",
-    places: ["script"],
-  },
-  {
-    name: "a command that differs between nodes",
-    call: "OBJECT IDLETIME k",
-    error: "not allowed from script",
-    places: ["script"],
-  },
   {
     name: "the nesting of a script's reply",
     ...scriptOf("local t = {} for at = 1, 100 do t = {1.5, 'a', false, t} end return t"),
@@ -465,3 +452,15 @@ function digestOf({ databases, definitions }: Keyspace): string {
 function argsOf(call: Call): readonly string[] {
   return typeof call === "string" ? call.split(" ") : call;
 }
+
+test.each(["INFO", "OBJECT IDLETIME k"])(
+  "a script that fails at %s is rolled back, but it may catch the error",
+  (line) => {
+    const h = new CommandHarness();
+    const run = (call) =>
+      h.runArgs(["EVAL", `redis.call('INCR', 'k') redis.${call}(unpack(ARGV))`, "0", ...line.split(" ")]);
+    expect(run("call")).toContain("not allowed from script");
+    expect(h.run("GET k")).toBe("(nil)");
+    expect([run("pcall"), h.run("GET k")]).toEqual(["(nil)", '"1"']);
+  },
+);

@@ -72,6 +72,8 @@ export class CommandHost implements ScriptHost {
   #sampler: KeySampler | null = null;
   /** The reply of a script that has reached a key which it cannot use here before it changed anything; else null. */
   unexecutedError: string | null = null;
+  /** The script has called a command that only the scripts of Redis can call. */
+  hasRefusedCommand = false;
   /** For a read: what its process had left when the script began. */
   #readBytesMax = 0;
   /** Commands that every script has been found to be allowed to call, unless its caller or its flags forbid it. */
@@ -82,6 +84,7 @@ export class CommandHost implements ScriptHost {
     this.#sampler = sampler;
     this.#args = args;
     this.unexecutedError = null;
+    this.hasRefusedCommand = false;
     this.#context = context;
     this.#rights = rights;
     this.#chargesWork = context.keyspace.rules.limitsWork;
@@ -296,9 +299,9 @@ export class CommandHost implements ScriptHost {
     return false;
   }
 
-  /** The error reply to a command that scripts cannot call. If those of Redis can, it stops the operation. */
+  /** The error reply to a command that scripts cannot call. */
   #refuseCommand(command: CommandFacts): string {
-    if (isForScripts(command)) this.#context!.attempts.stopAtLimit(errors.scriptCommandRefused);
+    this.hasRefusedCommand ||= isForScripts(command);
     return errors.scriptCommandRefused;
   }
 

@@ -105,6 +105,9 @@ function runOnce(context: DataContext, runnable: Runnable, call: ScriptCall): vo
   // Within another command, the reply counts only if the attempt is kept.
   if (attempts.isStopped)
     return context.mayWait ? undefined : reply.error(crossShardErrors.scriptNeedsShards);
+  // A script may catch that error, to find out what the server has.
+  if (host.hasRefusedCommand && engines[program.variant].hasFailed)
+    attempts.stopAtLimit(errors.scriptCommandRefused);
   if (outcome === "overflowed") attempts.refuseCall(errors.scriptOverflowed);
   if (outcome === "nested-too-deeply") attempts.refuseCall(scriptErrors.nestedTooDeeply);
   if (outcome === "lacked-memory")

@@ -31,7 +31,7 @@ import {
 } from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
 import { type NamedKey, TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
-import { storedPartOf, tryPart } from "./stored-parts.ts";
+import { canBeRolledBack, storedPartOf, tryPart } from "./stored-parts.ts";
 import { selectValues } from "./stubs.ts";
 import { piecesOf, refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
 import { withLinkedKeys } from "../../engine/slots/linked-keys.ts";
@@ -181,7 +181,8 @@ function reportOf(context: DataContext, shard: Shard, prepare: Prepare): Omit<Fo
 function trialOf(context: DataContext, shard: Shard, prepare: Prepare): Needs | string | null {
   const { calls, home, id, isPipeline, trialAtMs = 0 } = prepare;
   const runsWhenDecided = home !== shard.id && !isPipeline && calls.length > 0;
-  if (trialAtMs === 0 && !(runsWhenDecided && context.attempts.needsLimits)) return null;
+  const isForLimits = runsWhenDecided && context.attempts.needsLimits && canBeRolledBack(context, calls);
+  if (trialAtMs === 0 && !isForLimits) return null;
   const part = storedPartOf(id, shard.transactions.prepared.get(id)!, context.keyspace.level);
   const failure = tryPart(context, part, trialAtMs || null);
   if (failure === null) shard.transactions.reserveMemory(id, context.room.peakBytes);

@@ -2,6 +2,7 @@
 // (engine/slots/attempt-runner.ts). The home's runs when the transaction is decided, and can still abort it. Any other is tried before that,
 // under its locks; if it has scripts, with the time and the random numbers that it will have.
 
+import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { mayReachOtherKeys, type Obstacle, type PartScope } from "../../engine/slots/attempts.ts";
@@ -70,9 +71,10 @@ export function runPart(
     return { replies: runTriedCalls(context, part, ending), failure: null };
   if (isPipeline) return { replies: runSeparately(context, calls, protocol, part), failure: null };
   const { attempts, keyspace } = context;
-  return context.within({ ...scopeOf(context, part, ending.atMs, keyspace.shard!.id), isDecided }, () => {
+  const all = ending.runsPart ? [...calls, ...ending.calls] : ending.calls;
+  const scope = scopeOf(context, part, ending.atMs, keyspace.shard!.id);
+  return context.within({ ...scope, isDecided: isDecided || !canBeRolledBack(context, all) }, () => {
     storeChanges(context, part, ending);
-    const all = ending.runsPart ? [...calls, ...ending.calls] : ending.calls;
     const isForKeys = mayReachKeys(context, part);
     if (!isForKeys && !attempts.needsLimits)
       return { replies: runCalls(context, all, protocol), failure: null };
@@ -93,6 +95,11 @@ export function tryPart(context: DataContext, part: StoredPart, atMs: number | n
     const obstacle = attempts.run(() => void runCalls(context, part.calls, part.protocol), options);
     return failureOf(attempts.ofTransaction(obstacle));
   });
+}
+
+/** A savepoint does not cover the commands that no client's transaction may have, such as those on pins. They have checked the shards in advance. */
+export function canBeRolledBack({ commands }: DataContext, calls: readonly InnerCall[]): boolean {
+  return foundCalls(commands, calls).every(({ command }) => !command.flags.includes("no_multi"));
 }
 
 function mayReachKeys({ commands }: DataContext, { calls, id }: StoredPart): boolean {

@@ -72,6 +72,8 @@ function check(given, operationName, args) {
     () => void (reply = world.run(args)),
   )();
   const after = world.state();
+  // A flush needs a further round, with all keys.
+  if (reply === "-needs other keys") return;
   world = null;
   for (const [name, fault] of Object.entries(faults))
     for (const at of pointsAmong(charges[name].length)) {

@@ -163,12 +163,13 @@ test("a full cluster can be emptied after a worker's script has used its reserve
   expectResumedAfterDeleting(world, count);
 });
 
-test("a script that adds data without end is stopped at the same call on all nodes, also when the log is replayed", () => {
+test("a script that adds data without end is rolled back on all nodes, also when the log is replayed", () => {
   const world = worldOf(3, 3);
   const endless = "for at = 1, 1e6 do redis.call('set', 'k' .. at, ARGV[1]) end";
-  expect(ask(world, "EVAL", endless, "0", value)).toStartWith(outOfMemory);
-  const count = Number(ask(world, "DBSIZE"));
-  expect(count * value.length).toBeLessThan(0.9 * limitBytes);
+  const count = 10;
+  expect(ask(world, "EVAL", endless.replace("1e6", `${count}`), "0", "v")).not.toStartWith("-");
+  expect(ask(world, "EVAL", endless, "0", value)).toStartWith("-OOM ");
+  expect([ask(world, "DBSIZE"), ask(world, "GET", "k1")]).toEqual([`${count}`, "v"]);
   for (const machine of world.machines) machine.cutPower();
   for (const machine of world.machines) machine.memory.limitBytes *= 4;
   for (const machine of world.machines) machine.start();

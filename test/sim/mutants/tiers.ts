@@ -42,7 +42,11 @@ export const tiers: readonly Mutant[] = [
     summary: "a script that meets a lost value keeps its earlier writes",
     histories: "corruption",
     edits: [
-      { file: "engine/lost-keys.ts", find: "if (refusal !== null) attempts.stop(refusal);", replace: "" },
+      {
+        file: "engine/lost-keys.ts",
+        find: "if (attempts.isForKeys) attempts.stop(refusal);",
+        replace: "if (attempts.isForKeys);",
+      },
     ],
   },
   {

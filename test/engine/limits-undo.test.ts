@@ -14,7 +14,7 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { dumpOf } from "../../src/rdb/dump.ts";
 import { limitTexts } from "../../src/values/collections/text-limits.ts";
 import type { TimeSeries } from "../../src/values/time-series/time-series.ts";
-import { startMs } from "../commands/harness.ts";
+import { CommandHarness, startMs } from "../commands/harness.ts";
 import { ReplyRecorder, replyText } from "../commands/reply-recorder.ts";
 
 /** A line that is split at spaces, or the arguments. */
@@ -353,7 +353,6 @@ describe("below feature level 20, the other writes stay", () => {
     "a timestamp of TS.MADD",
     "a timestamp in RESTORE",
     "DIM",
-    "a command that only Redis' scripts can call",
     "the nesting of a script's reply",
   ];
   for (const name of names)

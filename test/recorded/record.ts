@@ -36,8 +36,8 @@ import { seriesRound } from "../differential/generator/series-calls.ts";
 
 /** By feature level. The other levels are recorded from the source, with the level held down. */
 const releases = { 4: "dfa6065", 8: "37b9cdc", 14: "b293d9dc" };
-/** The charges of scripts have changed at these levels. */
-const levelsWithStoppedScript = [9, 11, 15];
+/** The charges of scripts, or what remains of a stopped one, have changed at these levels. */
+const levelsWithStoppedScript = [9, 11, 15, 20];
 /** Long enough for a command on another connection to reach the log. */
 const asideMs = 30;
 
@@ -58,6 +58,7 @@ await record("time-series-16", logOfSeries);
 await record("sketches-16", () => logsOfHistory(sketchesHistory));
 await record("pipelines-18", () => logsOfHistory(pipelinesHistory));
 await record("idle-pops-19", logOfIdlePops);
+await record("rounds-20", () => logsOfHistory(roundsHistory));
 
 /** `logs` gives the entries of one or more shards. */
 async function record(name, logs) {

@@ -10,7 +10,7 @@ import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
 import { crossShardErrors, scriptNeedsKeyMark } from "../../resp/cross-shard-errors.ts";
 import { Level19Room } from "../../engine/limits/level-19-room.ts";
-import { shortageOf } from "../../engine/limits/memory-guard.ts";
+import { shortageError, shortageOf } from "../../engine/limits/memory-guard.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -74,6 +74,8 @@ export class CommandHost implements ScriptHost {
   unexecutedError: string | null = null;
   /** The script has called a command that only the scripts of Redis can call. */
   hasRefusedCommand = false;
+  /** It has caught the error of a shortage that Redis may not have had, and so must not write afterwards. */
+  #hasLackedMemory = false;
   /** For a read: what its process had left when the script began. */
   #readBytesMax = 0;
   /** Commands that every script has been found to be allowed to call, unless its caller or its flags forbid it. */
@@ -84,7 +86,7 @@ export class CommandHost implements ScriptHost {
     this.#sampler = sampler;
     this.#args = args;
     this.unexecutedError = null;
-    this.hasRefusedCommand = false;
+    this.hasRefusedCommand = this.#hasLackedMemory = false;
     this.#context = context;
     this.#rights = rights;
     this.#chargesWork = context.keyspace.rules.limitsWork;
@@ -285,8 +287,11 @@ export class CommandHost implements ScriptHost {
       !this.#hasWritten &&
       found.command.flags.includes("denyoom")
     ) {
+      this.#hasLackedMemory = !this.#context.isAboveMaxmemory;
       return shortageOf(this.#context);
     }
+    if (this.#hasLackedMemory && found.isWrite)
+      this.#context!.attempts.stopAtLimit(shortageError(this.#context!.caller));
     return null;
   }
 

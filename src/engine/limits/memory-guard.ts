@@ -97,7 +97,7 @@ export function shortageError({ noDiskSpace }: Caller): string {
 
 /** The same for a script or one of its calls. Unless Redis would give that error too, it stops the operation. */
 export function shortageOf({ attempts, caller, isAboveMaxmemory, part }: DataContext): string {
-  if (!isAboveMaxmemory && part?.isAboveMaxmemory !== true) attempts.stopAtLimit(shortageError(caller));
+  if (!isAboveMaxmemory && part?.mayBeAboveMaxmemory !== true) attempts.stopAtLimit(shortageError(caller));
   return shortageError(caller);
 }
 

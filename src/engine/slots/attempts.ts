@@ -84,7 +84,7 @@ export interface PartScope {
   /** The transaction is committed, so no limit on memory stops this part. It was tried within its limits before. */
   readonly isDecided?: boolean;
   /** The part is one script, and `caller.noMemory` may stand for the `maxmemory` of another shard. */
-  readonly isAboveMaxmemory?: boolean;
+  readonly mayBeAboveMaxmemory?: boolean;
   /** A slot migration repeats a call on its copy of one key, so the call must leave the keys that are linked to it alone. */
   readonly isReplay?: true;
   /** The part is the whole transaction, and has one command. */

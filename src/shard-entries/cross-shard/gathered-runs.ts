@@ -95,7 +95,7 @@ export class GatheredRound {
       ...scopeOf(context, this.#part, atMs, ""),
       refusalOf: this.#refusalOf,
       allShards: this.#view,
-      isAboveMaxmemory: this.#calls.length === 1 && keyspace.limits.memoryBytes > 0,
+      mayBeAboveMaxmemory: this.#calls.length === 1,
       ...(finder !== null && { stubTypeOf: stubs.typeOf, isGuessing: finder.isGuessing }),
     };
     return context.within(scope, () => {

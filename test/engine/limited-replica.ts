@@ -26,6 +26,10 @@ export class Replica {
     this.#execution.setLevel(level);
   }
 
+  get room() {
+    return this.#execution.room;
+  }
+
   /** Applies the commands as one entry, and gives their replies. */
   entry(given, ...calls) {
     const base = { baseBytes: this.keyspace.dataBytes, reserveBytes, lacksDisk: false, isTiered: false };

@@ -1,0 +1,164 @@
+// The room of an operation, as every replica applies it. refusals/ makes each single charge fail.
+
+import { pagesOf } from "../../src/values/pages/forkable.ts";
+import { expect, test } from "bun:test";
+import { transactionArgs } from "../../src/engine/transactions/codec.ts";
+import { errors } from "../../src/resp/errors.ts";
+import { pageGrowth } from "../../src/values/pages/page.ts";
+import { fillKeys, free, full, megabyte, oom, Replica, worker } from "./limited-replica.ts";
+
+const exec = (...lines) =>
+  transactionArgs(
+    [],
+    lines.map((line) => ({ dbIndex: 0, args: line.split(" ") })),
+    true,
+  );
+const needs = "(error) OOM command needs";
+const aborted = /^\(error\) EXECABORT .*: OOM /;
+const repeated = (count, call) => `for at = 1, ${count} do redis.call(${call}) end return 1`;
+const member = "string.format('%060d', at)";
+
+test("a script that exceeds its room leaves nothing, also if it catches errors", () => {
+  const replica = new Replica();
+  for (const text of [fillKeys, fillKeys.replace("redis.call", "redis.pcall")])
+    expect(replica.script(free(20), text, "5000")).toStartWith("(error) OOM ");
+  expect(replica.one(null, "DBSIZE")).toBe("(integer) 0");
+  expect(replica.script(free(20), fillKeys, "1500")).toBe("(integer) 1");
+  expect(new Replica().script({ ...free(20), isTiered: true }, fillKeys, "5000")).toBe("(integer) 1");
+});
+
+test("on a full cluster, an operation is judged at its end", () => {
+  const replica = new Replica();
+  const result = "r".repeat(2000);
+  replica.entry(null, "RPUSH jobs a b c d", "SADD pending x y", ["SET", "large", "x".repeat(5000)]);
+  expect(replica.script(full(0.5), worker, result)).toBe('"a"');
+  expect(replica.script(full(1), worker, result)).toBe(oom);
+  expect(replica.script({ ...full(1), lacksDisk: true }, worker, result)).toContain(errors.diskNearlyFull);
+  expect(replica.script(full(1.5), worker, "r")).toBe('"b"');
+  expect(replica.script(full(2), worker, "result")).toBe(oom);
+  expect(replica.one(full(3), exec("SREM pending x", "SADD done x"))).toMatch(aborted);
+  expect(replica.entry(null, "LLEN jobs", "HLEN done", "SCARD pending")).toEqual(
+    [2, 2, 2].map((count) => `(integer) ${count}`),
+  );
+  expect(replica.one(full(3), exec(`SET first ${result}`, "DEL large"))).toEndWith("(integer) 1");
+});
+
+test("a script that has changed much is rolled back too", () => {
+  const replica = new Replica();
+  replica.script(null, repeated(5000, "'rpush', 'jobs', at"));
+  const popping = "for at = 1, 4000 do redis.call('lpop', 'jobs') end redis.call('set', 'k', ARGV[1])";
+  expect(replica.script(full(3), popping, "x".repeat(100_000))).toBe(oom);
+  expect(replica.one(null, "LLEN jobs")).toBe("(integer) 5000");
+});
+
+test("what an operation has created and deleted is free at once, and what was there before is not", () => {
+  const replica = new Replica();
+  replica.entry(null, ["SET", "a", "a".repeat(4 * megabyte)], ["SET", "b", "b".repeat(4 * megabyte)]);
+  const rounds = Array.from({ length: 30 }, () => ["BITOP AND tmp a b", "DEL tmp"]).flat();
+  expect(replica.one(free(14), exec(...rounds))).not.toContain("(error)");
+  expect(replica.one(free(9), exec("DEL a", "COPY b c", "DEL b", "COPY c d"))).toMatch(aborted);
+  expect(replica.entry(null, "EXISTS a b", "EXISTS c d")).toEqual(["(integer) 2", "(integer) 0"]);
+});
+
+test("a transaction whose reply does not fit deletes nothing", () => {
+  const replica = new Replica();
+  replica.script(null, repeated(100_000, `'rpush', 'list', ${member}`));
+  expect(replica.one(free(4), exec("LRANGE list 0 -1", "DEL list"))).toMatch(aborted);
+  expect(replica.one(free(4), exec("LRANGE list 0 9999", "LTRIM list 10000 -1"))).toEndWith("OK");
+  expect(replica.one(null, "LLEN list")).toBe("(integer) 90000");
+});
+
+const job = "j".repeat(2 * megabyte);
+test.each([
+  [
+    ["RPUSH", "k", job],
+    ["RPOP k", "LPOP k 5", "BLPOP k 0", "LMPOP 1 k LEFT", "LMOVE k other LEFT LEFT"],
+  ],
+  [
+    ["SADD", "k", job, `${job}.`],
+    ["SPOP k", "SPOP k 1", "SPOP k 5"],
+  ],
+  [
+    ["ZADD", "k", "1", job],
+    ["ZPOPMIN k", "BZPOPMAX k 0", "ZMPOP 1 k MIN"],
+  ],
+  [
+    ["HSET", "k", "f", job],
+    ["HGETDEL k FIELDS 1 f", "HGETEX k PX 1 FIELDS 1 f"],
+  ],
+  [
+    ["SET", "k", job],
+    ["GETDEL k", "GETSET k v", "SET k v GET", "GETEX k PX 1"],
+  ],
+  [["JSON.SET", "k", "$", `["${job}"]`], ["JSON.ARRPOP k"]],
+])("an element that does not fit into the reply stays (case %#)", (write, pops) => {
+  const replica = new Replica();
+  replica.one(null, write);
+  const { version } = replica.keyspace.db(0).peek("k");
+  for (const pop of pops) expect(replica.one(free(1.5), pop), pop).toStartWith(needs);
+  expect(replica.keyspace.db(0).peek("k").version).toBe(version);
+  expect(replica.one(free(12), pops[0]).length).toBeGreaterThan(job.length);
+});
+
+test("the replies of one entry share its room", () => {
+  const replica = new Replica();
+  const keys = Array.from({ length: 10 }, (_, at) => `k${at}`);
+  for (const key of keys) replica.one(null, ["RPUSH", key, job]);
+  const replies = replica.entry(free(11), ...keys.map((key) => `RPOP ${key}`));
+  expect(replies.map((reply) => reply.startsWith(needs))).toEqual(keys.map((_, at) => at >= 5));
+  expect(replica.one(null, "DBSIZE")).toBe("(integer) 5");
+});
+
+test("a feed on other keys does not multiply a result", () => {
+  const replica = new Replica();
+  replica.script(null, repeated(30_000, `'zadd', 'z', at, ${member}`));
+  replica.one(null, "CHANGEFEED CREATE feed MATCH fed:* VALUES");
+  expect(replica.one(free(12), "ZUNIONSTORE fed:result 1 z")).toStartWith(needs);
+  expect(replica.one(free(12), "ZUNIONSTORE result 1 z")).toBe("(integer) 30000");
+});
+
+const count = 100_000;
+const spread = "string.format('%060d', at * 997 % 100000 + 1)";
+const large = [
+  [
+    "hash",
+    `'hset', 'k', ${member}, at`,
+    [`'hset', 'k', ${spread}, 'new'`, `'hdel', 'k', ${spread}`, `'hexpire', 'k', 9, 'fields', 1, ${spread}`],
+  ],
+  ["set", `'sadd', 'k', ${member}`, [`'srem', 'k', ${spread}`, "'spop', 'k'", "'sadd', 'k', 'new' .. at"]],
+  [
+    "sorted set",
+    `'zadd', 'k', at, ${member}`,
+    [`'zadd', 'k', at * 613 % 100000, ${spread}`, `'zrem', 'k', ${spread}`, "'zpopmin', 'k', 3"],
+  ],
+  [
+    "list",
+    `'rpush', 'k', ${member}`,
+    ["'lset', 'k', at * 997 % 100000, 'new'", "'lpop', 'k'", `'lrem', 'k', 1, ${spread}`],
+  ],
+  [
+    "stream",
+    `'xadd', 'k', at .. '-1', 'f', ${member}`,
+    ["'xdel', 'k', (at * 997 % 100000) .. '-1'", "'xadd', 'k', '*', 'f', 'v'"],
+  ],
+  ["string", `'append', 'k', ${member}`, ["'setrange', 'k', at * 59999, 'x'"]],
+];
+
+test.each(large)(
+  "COPY of a large %s is charged and shares no page, and a savepoint is charged what it copies",
+  (_, add, changes) => {
+    const replica = new Replica();
+    replica.script(null, repeated(count, add));
+    expect(replica.one(free(2), "COPY k copy")).toStartWith(needs);
+    expect(replica.one(free(60), "COPY k copy")).toBe("(integer) 1");
+    expect(replica.one(null, "DUMP copy") === replica.one(null, "DUMP k")).toBe(true);
+    const pagesIn = (key) => new Set(pagesOf(replica.keyspace.db(0).peek(key).value));
+    expect(pagesIn("copy").size).toBeGreaterThan(100);
+    expect(pagesIn("copy").isDisjointFrom(pagesIn("k"))).toBe(true);
+    for (const change of changes) {
+      const { copiedBytes } = pageGrowth;
+      expect(replica.script(free(60), repeated(100, change))).toBe("(integer) 1");
+      expect(pageGrowth.copiedBytes - copiedBytes, change).toBeLessThan(1.25 * replica.room.peakBytes);
+    }
+  },
+);

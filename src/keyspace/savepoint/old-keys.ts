@@ -53,7 +53,8 @@ interface Item {
 /** One for each keyspace, and empty between two savepoints. */
 export class OldKeys {
   readonly #open: OpenCollections;
-  readonly #stores: KeyStore[] = [];
+  readonly #stores: (KeyStore | null)[] = [null];
+  #storeCount = 0;
   readonly #chunks: Chunk[] = [new Chunk()];
   /** In the order of the list. */
   #held: Held[] = [];
@@ -124,7 +125,7 @@ export class OldKeys {
     }
     if (this.#longNames.length > 0) this.#longNames = [];
     while (this.#chunks.length > 1) freeBytes(this.#chunks.pop()!.bytes);
-    while (this.#stores.length > 0) this.#stores.pop();
+    while (this.#storeCount > 0) this.#stores[--this.#storeCount] = null;
     this.#chunks[0]!.length = this.#hotBytes = 0;
     this.#needsFreeing = false;
   }
@@ -156,8 +157,10 @@ export class OldKeys {
   }
 
   #numberOf(keys: KeyStore): number {
-    const number = this.#stores.indexOf(keys);
-    return number < 0 ? this.#stores.push(keys) - 1 : number;
+    const stores = this.#stores;
+    for (let at = 0; at < this.#storeCount; at++) if (stores[at] === keys) return at;
+    stores[this.#storeCount] = keys;
+    return this.#storeCount++;
   }
 
   #forEach(visit: (item: Item) => void): void {

@@ -206,6 +206,8 @@ export class Transactions {
   }
 
   keepReplies(id: string, replies: readonly string[]): void {
+    // They would displace the replies of all other parts, and then be dropped too.
+    if (bytesOf(replies) > keptRepliesBytesMax) return;
     this.#replies.set(id, replies);
     this.#repliesBytes += bytesOf(replies);
     for (const oldest of this.#replies.keys()) {

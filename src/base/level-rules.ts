@@ -280,6 +280,8 @@ export const ruleLevels = {
   undoesOperations: 20,
   /** A forwarding link adapts to the memory of its receiver, which may pause a large reply although the leader is short of memory. */
   passesLargeReplies: 20,
+  /** A forwarded request and its log entry may state the largest reply that the sender can hold. */
+  limitsHeldReplies: 20,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -30,6 +30,8 @@ export interface ShardCall {
   readonly author?: Author | null;
   /** It may be executed twice, so it is also sent again when its outcome is unknown. */
   readonly isRepeatable?: boolean;
+  /** As `Caller.replyBytesMax`. */
+  readonly replyBytesMax?: number | undefined;
   /** The client's command, whose report gets the messages that this call publishes. */
   readonly reported?: ReportedCall;
 }
@@ -130,7 +132,8 @@ export class ForwardedCalls {
     const found = commands.lookup(args);
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
     const request = new Request(open.client, found.command, args, dbIndex, found.isWrite);
-    if (found.command.runsOthers === true) request.caller = callerOf(open.client.userId, request, true);
+    if (found.command.runsOthers === true)
+      request.caller = callerOf(open.client.userId, request, true, open.call.replyBytesMax);
     if (open.call.reported?.report?.wantsReads === true) request.report = new CallReport(true);
     const hasMoved = slotsOfCall(commands, request, proxy.pins).some(
       (slot) => proxy.shardOfSlot(slot) !== shardId,

@@ -108,6 +108,7 @@ const sent: { -readonly [Name in keyof SentRequest]: SentRequest[Name] } = {
   seesOneServer: undefined,
   assumesOneShard: undefined,
   getsPushes: undefined,
+  replyBytesMax: undefined,
   report: undefined,
   user: "",
   args: noArguments,
@@ -204,7 +205,7 @@ export class ProxyOrigin {
     const { clientId, requester } = client;
     const link = this.#options.senderTo(leader);
     if (link === null) return (this.#unsentCount++, false);
-    const { controlsFlow, logsStandaloneClients, checksRouting, reportsCalls } = rulesAt(
+    const { controlsFlow, logsStandaloneClients, checksRouting, reportsCalls, limitsHeldReplies } = rulesAt(
       this.#options.levelOf(leader),
     );
     sent.clientId = clientId;
@@ -214,6 +215,7 @@ export class ProxyOrigin {
     sent.seesOneServer = (logsStandaloneClients && request.caller.seesOneServer === true) || undefined;
     sent.assumesOneShard = (checksRouting && request.assumesOneShard) || undefined;
     sent.getsPushes = (controlsFlow && this.#options.hasLog === false && requester.getsPushes) || undefined;
+    sent.replyBytesMax = limitsHeldReplies ? request.caller.replyBytesMax : undefined;
     sent.report = !reportsCalls ? undefined : request.report?.wantsReads === true ? "reads" : "denials";
     sent.user = userIdUnder(link.rules, requester.userId);
     sent.args = argumentsOf(givenIn(request));

@@ -485,7 +485,7 @@ class ProxiedClient implements Requester, Recipient {
     this.#takesReports = item.report !== undefined;
     if (item.report === "reads") request.report = new CallReport(true);
     if (request.command.runsOthers === true)
-      request.caller = callerOf(item.user, request, item.seesOneServer === true);
+      request.caller = callerOf(item.user, request, item.seesOneServer === true, item.replyBytesMax);
     // Admission copies the user into the log entry.
     this.userId = item.user;
     const obstacle = denied?.text ?? obstacleTo(this.#options, request);

@@ -60,6 +60,8 @@ export interface Caller {
   readonly isNode?: boolean;
   /** The client speaks RESP3. Only for a transaction, and in the log from feature level 20 on: the size of its reply depends on it. */
   readonly speaksResp3?: boolean;
+  /** The largest reply that the sender can hold (forwarding/reply-limits.ts). Only for a command that runs others, from feature level 20 on. */
+  readonly replyBytesMax?: number | undefined;
 }
 
 /**

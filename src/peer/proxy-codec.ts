@@ -15,7 +15,8 @@
 //
 // The flags are 1 for noTouch, plus 2 or 4 for a report without or with the keys that were read (from feature level 10),
 // plus 8 for a client that sees all shards as one server, plus 16 if the sender knows no other shard (both from feature level 15),
-// plus 32 for a gateway's client that has subscriptions or tracks keys (from feature level 18).
+// plus 32 for a gateway's client that has subscriptions or tracks keys (from feature level 18), plus 64 if a u32 with the largest reply
+// that the sender can hold follows the user (from feature level 20).
 // Numbers are little-endian; "u16 + user" is a length and that many bytes. Strings are byte strings (one char per byte,
 // below 256), written as those bytes: UTF-8 would double every byte from 128 on.
 
@@ -50,6 +51,8 @@ export interface ProxyRequest<Args = GivenArguments> {
   readonly assumesOneShard?: true | undefined;
   /** As `Requester.getsPushes`. */
   readonly getsPushes?: true | undefined;
+  /** As `Caller.replyBytesMax`; below 2^32. */
+  readonly replyBytesMax?: number | undefined;
   /** What the sender wants to be told before the reply (engine/call-report.ts); nothing when left out. */
   readonly report?: "denials" | "reads" | undefined;
   /** The id of the user whose permissions count; a byte string below 65,536 bytes. */
@@ -141,6 +144,7 @@ export const reportKinds = [undefined, "denials", "reads"] as const;
 export const oneServerFlag = 8;
 export const oneShardFlag = 16;
 export const pushesFlag = 32;
+export const replyLimitFlag = 64;
 const userBytesMax = 0xffff;
 const lengthMax = 0xffff_ffff;
 
@@ -158,6 +162,7 @@ function kindOf({ assumedTerm, term }: SentRequest): number {
 /** Size of a request on the wire, an upper bound of what it adds to a frame. */
 export function requestSizeBytes(request: SentRequest): number {
   let size = 1 + prefixBytes[kindOf(request)]! + 8 + 8 + 2 + 1 + 1 + 2 + request.user.length + 4;
+  if (request.replyBytesMax !== undefined) size += 4;
   for (let i = 0; i < request.args.length; i++) size += 4 + request.args[i]!.length;
   return size;
 }
@@ -171,7 +176,8 @@ export const droppedRequestWord = "raft.dropped";
 /** Where the count of arguments is in the request that begins with `head`; Infinity if that is no request. */
 function argumentsAt(head: Uint8Array): number {
   const userAt = (prefixBytes[head[0]!] ?? Infinity) + 1 + 8 + 8 + 2 + 1 + 1;
-  return userAt + 2 + (head[userAt] ?? 0) + 256 * (head[userAt + 1] ?? 0);
+  const limitBytes = ((head[userAt - 1] ?? 0) & replyLimitFlag) === 0 ? 0 : 4;
+  return userAt + 2 + limitBytes + (head[userAt] ?? 0) + 256 * (head[userAt + 1] ?? 0);
 }
 
 /** Whether `head` has all of a request up to its count of arguments. */
@@ -241,10 +247,12 @@ export class ProxyBatch {
         2 * reportKinds.indexOf(request.report) +
         (request.seesOneServer === true ? oneServerFlag : 0) +
         (request.assumesOneShard === true ? oneShardFlag : 0) +
-        (request.getsPushes === true ? pushesFlag : 0),
+        (request.getsPushes === true ? pushesFlag : 0) +
+        (request.replyBytesMax === undefined ? 0 : replyLimitFlag),
     );
     this.#uint16(request.user.length);
     this.#bytesOf(request.user);
+    if (request.replyBytesMax !== undefined) this.#uint32(request.replyBytesMax);
     this.#uint32(request.args.length);
     this.count++;
   }

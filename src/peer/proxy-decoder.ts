@@ -16,6 +16,7 @@ import {
   type ProxyRequestItem,
   type ProxyResponse,
   pushesFlag,
+  replyLimitFlag,
   replyReceivedKind,
   reportKinds,
   requestKind,
@@ -93,6 +94,7 @@ function readRequestItem(reader: BodyReader, request: ReceivedRequest): ProxyReq
   request.assumesOneShard = (flags & oneShardFlag) === 0 ? undefined : true;
   request.getsPushes = (flags & pushesFlag) === 0 ? undefined : true;
   request.user = reader.text(reader.uint16(), request.user);
+  request.replyBytesMax = (flags & replyLimitFlag) === 0 ? undefined : reader.uint32();
   return request;
 }
 
@@ -106,6 +108,7 @@ class ReceivedRequest implements ProxyRequest {
   seesOneServer: true | undefined = undefined;
   assumesOneShard: true | undefined = undefined;
   getsPushes: true | undefined = undefined;
+  replyBytesMax: number | undefined = undefined;
   report: ProxyRequest["report"] = undefined;
   user = "";
   args: ProxyRequest["args"] = [];
@@ -193,7 +196,7 @@ function itemCount(fields: readonly HeaderField[], body: Uint8Array): number {
   return reader.error === null ? count : 0;
 }
 
-const routingFlags = oneServerFlag | oneShardFlag | pushesFlag;
+const routingFlags = oneServerFlag | oneShardFlag | pushesFlag | replyLimitFlag;
 
 function readTerm(reader: BodyReader): Term {
   const term = reader.id("term");

@@ -12,7 +12,13 @@ export const workErrors = {
     "ERR The command was run, but its reply exceeds 4 GB and was dropped. Ask for less at a time",
 } as const;
 
+/** Begins the error `replyNotHeld`. The sender of the write recognizes it, so it cannot change. */
+export const replyNotHeldMark = "OOM The reply needs more memory than the gateway or node of this client has";
+
 export const workErrorFor = {
+  // Manual: See [large requests and replies](gateway.md#large-requests-and-replies).
+  replyNotHeld: (bytesMax: number): string =>
+    `${replyNotHeldMark}: it would exceed ${humanBytes(bytesMax)}, so nothing was changed. Ask for less at a time, or add memory`,
   // Manual: The command or transaction has changed nothing. See [large replies](memory.md#large-replies).
   replyTooLong: (bytesMax: number): string =>
     `ERR The reply of this write would exceed ${humanBytes(bytesMax)}, so it has changed nothing. Ask for less at a time`,

@@ -18,10 +18,12 @@ import {
   formatVersion,
   hadNoDiskSpace,
   hadNoMemory,
+  hadReplyLimit,
   itemHeaderBytes,
   type LoggedCall,
   mightRunLong,
   originBytes,
+  replyLimitBytes,
   returnableBits,
   sawOneServer,
   spokeResp3,
@@ -78,7 +80,7 @@ export class BatchItem implements LoggedCall {
     const count = uint32At(body, offset + 2);
     let at = offset + itemHeaderBytes;
     this.caller = (parts & withCaller) === 0 ? nobody : this.#callerAt(body, at);
-    if ((parts & withCaller) !== 0) at += callerHeaderBytes + userLengthAt(body, at);
+    if ((parts & withCaller) !== 0) at += callerBytesAt(body, at);
     this.hasOrigin = (parts & withOrigin) !== 0;
     if (this.hasOrigin) {
       this.originNode = uint32At(body, at);
@@ -94,7 +96,9 @@ export class BatchItem implements LoggedCall {
     const from = at + callerHeaderBytes;
     const length = userLengthAt(body, at);
     const { user } = this.#knownCaller;
-    if (flags === this.#knownFlags && length === user.length && commonBytes(body, from, user) === length)
+    const replyBytesMax = (flags & hadReplyLimit) === 0 ? undefined : uint32At(body, from + length);
+    const isAlike = flags === this.#knownFlags && replyBytesMax === this.#knownCaller.replyBytesMax;
+    if (isAlike && length === user.length && commonBytes(body, from, user) === length)
       return this.#knownCaller;
     const caller = {
       user: asString(new ByteRange().set(body, from, length)),
@@ -104,6 +108,7 @@ export class BatchItem implements LoggedCall {
       ...((flags & hadNoDiskSpace) === 0 ? {} : { noDiskSpace: true }),
       ...((flags & wasNode) === 0 ? {} : { isNode: true }),
       ...((flags & spokeResp3) === 0 ? {} : { speaksResp3: true }),
+      ...(replyBytesMax === undefined ? {} : { replyBytesMax }),
     };
     this.#knownFlags = flags;
     return (this.#knownCaller = caller);
@@ -161,7 +166,7 @@ function problemOfItems(body: Uint8Array, commands: CommandTable): string | null
     const dbIndex = body[at + 1]!;
     const count = uint32At(body, at + 2);
     at += itemHeaderBytes;
-    if ((parts & withCaller) !== 0) at += callerHeaderBytes + userLengthAt(body, at);
+    if ((parts & withCaller) !== 0) at += callerBytesAt(body, at);
     if ((parts & withOrigin) !== 0) at += originBytes;
     for (let index = 0; index < count; index++) {
       const end = at + 4 <= body.length ? at + 4 + uint32At(body, at) : Infinity;
@@ -177,6 +182,11 @@ function problemOfItems(body: Uint8Array, commands: CommandTable): string | null
 
 function isKnownItem(parts: number): boolean {
   return parts >= 0 && parts <= withCaller + withOrigin + returnableBits.next;
+}
+
+function callerBytesAt(bytes: Uint8Array, at: number): number {
+  const hasLimit = ((bytes[at] ?? 0) & hadReplyLimit) !== 0;
+  return callerHeaderBytes + userLengthAt(bytes, at) + (hasLimit ? replyLimitBytes : 0);
 }
 
 /** Length of the name in the caller at `at`; whatever is not there counts as 0. */

@@ -5,7 +5,8 @@
 //   u8  kind: 1 = command, + 1 with a caller, + 2 with an origin, + 4 or + 8 if it is the first or a next returnable one
 //   u8  database   u32 argument count
 //   the caller: u8 1 if memory was short, + 2 if its scripts may run long, + 4 if it sees one server, + 8 if it is the node,
-//               + 16 if a disk was short, + 32 if it speaks RESP3   u16 length, name of the user
+//               + 16 if a disk was short, + 32 if it speaks RESP3, + 64 with a reply limit   u16 length, name of the user
+//               u32 the reply limit, if there is one
 //   the origin: u32 node   u32 u32 number of the request, high half first
 //   per argument: u32 length, bytes                                  (all integers little endian)
 //
@@ -34,6 +35,8 @@ export const sawOneServer = 4;
 export const wasNode = 8;
 export const hadNoDiskSpace = 16;
 export const spokeResp3 = 32;
+export const hadReplyLimit = 64;
+export const replyLimitBytes = 4;
 export const itemHeaderBytes = 6;
 export const callerHeaderBytes = 3;
 export const originBytes = 12;
@@ -182,13 +185,14 @@ export function itemBytesOf({ caller, origin = null }: LoggedCall, args: Argumen
   let bytes = itemHeaderBytes + 4 * args.length;
   for (let i = 0; i < args.length; i++) bytes += args[i]!.length;
   if (caller !== nobody) bytes += callerHeaderBytes + caller.user.length;
+  if (caller.replyBytesMax !== undefined) bytes += replyLimitBytes;
   return origin === null ? bytes : bytes + originBytes;
 }
 
 /** Returns where the next field goes. */
 function writeCaller(
   buffer: Buffer,
-  { user, noMemory, noDiskSpace, mayRunLong, seesOneServer, isNode, speaksResp3 }: Caller,
+  { user, noMemory, noDiskSpace, mayRunLong, seesOneServer, isNode, speaksResp3, replyBytesMax }: Caller,
   at: number,
 ): number {
   assert(user.length <= userBytesMax, "a user whose name fits into an entry");
@@ -198,11 +202,13 @@ function writeCaller(
     (mayRunLong ? mightRunLong : 0) +
     (seesOneServer === true ? sawOneServer : 0) +
     (speaksResp3 === true ? spokeResp3 : 0) +
+    (replyBytesMax === undefined ? 0 : hadReplyLimit) +
     (isNode === true ? wasNode : 0);
   buffer[at + 1] = user.length;
   buffer[at + 2] = user.length >>> 8;
   writeBytes(buffer, at + callerHeaderBytes, user);
-  return at + callerHeaderBytes + user.length;
+  const end = at + callerHeaderBytes + user.length;
+  return replyBytesMax === undefined ? end : writeUint32(buffer, replyBytesMax, end);
 }
 
 /** As `writeCaller`. */

@@ -84,6 +84,7 @@ export class Room implements OperationRoom {
   #earlierReplyBytes = 0;
   #mayBeRefused = false;
   #replyBytesMax = 0;
+  #heldBytesMax = Infinity;
   /** The operation's change of `used_memory`. */
   #addedBytes = 0;
   /** The memory that this takes. What its savepoint retains counts as still there. */
@@ -113,13 +114,14 @@ export class Room implements OperationRoom {
     this.#earlierBytes = this.#earlierReplyBytes = this.#takenBytes = this.#replyBytes = 0;
   }
 
-  beginOperation({ command, isAdmitted, origin }: Call, isServed: boolean): void {
+  beginOperation({ caller, command, isAdmitted, origin }: Call, isServed: boolean): void {
     this.#earlierBytes += this.#netBytes;
     this.#earlierReplyBytes += this.#replyBytes;
     this.#mayBeRefused = mayBeRefused(command) && isAdmitted !== true;
     // Only one node knows where the client of a blocked command is.
     const isDirect = (origin ?? null) === null && !isServed && this.part === "none";
     this.#replyBytesMax = isDirect ? replyBytesMax.direct : replyBytesMax.forwarded;
+    this.#heldBytesMax = caller.replyBytesMax ?? Infinity;
     this.#forgetOperation();
     this.peakBytes = 0;
   }
@@ -176,7 +178,10 @@ export class Room implements OperationRoom {
 
   /** Whether a reply with all of a value of `dataBytes` would fit easily. */
   hasPlentyFor(dataBytes: number): boolean {
-    return replyFactor * dataBytes <= Math.min(this.leftBytes / this.#copyCount, this.#replyBytesMax);
+    return (
+      replyFactor * dataBytes <=
+      Math.min(this.leftBytes / this.#copyCount, this.#replyBytesMax, this.#heldBytesMax)
+    );
   }
 
   /** As `hasPlentyFor`. If so, what the running command removes from the data counts as its reply. */
@@ -189,7 +194,13 @@ export class Room implements OperationRoom {
     if (!this.isLimited) return null;
     return this.#replyBytes / this.#copyCount + bytes > this.#replyBytesMax
       ? workErrorFor.replyTooLong(this.#replyBytesMax)
-      : this.refusalWith(bytes * this.#copyCount);
+      : (this.refusalOfSender(bytes) ?? this.refusalWith(bytes * this.#copyCount));
+  }
+
+  /** The error reply unless the sender of the operation can hold `bytes` beside the reply so far. */
+  refusalOfSender(bytes: number): string | null {
+    const fits = this.#replyBytes / this.#copyCount + bytes <= this.#heldBytesMax;
+    return fits ? null : workErrorFor.replyNotHeld(this.#heldBytesMax);
   }
 
   /** The reply has grown. */

@@ -247,6 +247,11 @@ export function takeReadsOf(reads: Request[], requester: Requester): Request[] |
  * The caller of a command that runs others, before it is admitted. A read is not logged, so it gets this build's limits at any feature
  * level.
  */
-export function callerOf(user: string, { isWrite }: Request, seesOneServer: boolean): Caller {
-  return { user, noMemory: false, mayRunLong: !isWrite, seesOneServer };
+export function callerOf(
+  user: string,
+  { isWrite }: Request,
+  seesOneServer: boolean,
+  replyBytesMax?: number,
+): Caller {
+  return { user, noMemory: false, mayRunLong: !isWrite, seesOneServer, replyBytesMax };
 }

@@ -51,6 +51,7 @@ export function admitWrite(request: Request, commands: CommandTable, level: numb
         isNode: caller.isNode === true || isNode,
         speaksResp3:
           rules.undoesOperations && command.isTransaction === true && request.requester.reply.protocol === 3,
+        replyBytesMax: rules.limitsHeldReplies ? caller.replyBytesMax : undefined,
       };
   return levelRefusal(request, level) ?? laterCallRefusal(request, commands, level);
 }

@@ -152,7 +152,8 @@ export class GatewayAssembly {
         outdated: (reason) => clock.endOfTurn(() => this.#startOver(reason)),
       },
     });
-    const router = new Router({ commands, node: gateway, local: null, config, clock, pause });
+    const { memoryBudget } = this.#options;
+    const router = new Router({ commands, node: gateway, local: null, config, clock, memoryBudget, pause });
     return [gateway, router];
   }
 

@@ -107,7 +107,8 @@ export class NodeAssembly {
       },
     });
     const { node } = this;
-    const router = new Router({ commands, node, local: node, config, clock: node.life.clock });
+    const { memoryBudget } = options;
+    const router = new Router({ commands, node, local: node, config, clock: node.life.clock, memoryBudget });
     this.shutdown = this.#makeShutdown(options, router);
     const runId = randomHex(random, 40);
     this.server = new Server({
@@ -131,7 +132,7 @@ export class NodeAssembly {
       archiveAccess: options.archiveAccess,
       ...(options.memory === undefined ? {} : { memory: options.memory }),
       ...(options.machine === undefined ? {} : { machine: options.machine }),
-      memoryBudget: options.memoryBudget,
+      memoryBudget,
       mappedFiles: options.mappedFiles,
       lostLogLines: options.lostLogLines,
       supervisor: options.supervisor,

@@ -12,6 +12,8 @@
 import { ArgumentViews, type GivenArguments, stringsOf } from "../base/argument-views.ts";
 import { assert, unreachable } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
+import type { MemoryBudget } from "../base/memory-budget.ts";
+import { ReplyLimits } from "../forwarding/reply-limits.ts";
 import type { Forwarded, LocalCommand, RunnableCommand } from "../engine/command.ts";
 import type { CommandTable, FoundCommand } from "../engine/table.ts";
 import { exec, execArgs, namesExec } from "../commands/transactions/session.ts";
@@ -43,6 +45,7 @@ export interface RouterOptions {
   readonly local: LocalNode | null;
   readonly config: Config;
   readonly clock: Clock;
+  readonly memoryBudget: MemoryBudget;
   /** That of an earlier router, which this one replaces. */
   readonly pause?: Pause | undefined;
 }
@@ -60,6 +63,7 @@ export class Router {
   readonly #data: DataRouter;
   readonly #held: HeldClients;
   readonly #leftBehind: LeftBehind;
+  readonly #replyLimits: ReplyLimits;
   readonly #shardOptions: ShardQueuesOptions;
 
   constructor(options: RouterOptions) {
@@ -77,6 +81,7 @@ export class Router {
     this.#data = new DataRouter(options, this.#routing);
     this.#held = new HeldClients(clock, config);
     this.#leftBehind = new LeftBehind(clock, config.get("cluster-enabled"));
+    this.#replyLimits = new ReplyLimits(options.memoryBudget, clock);
     this.#shardOptions = { clock, config, local, node, held: this.#held, routing: this.#routing };
   }
 
@@ -127,6 +132,7 @@ export class Router {
 
   /** The client is gone. */
   forget(client: Client): void {
+    this.#replyLimits.release(client);
     this.#held.release(client);
     client.shards?.close();
     this.pause.forget(client);
@@ -264,8 +270,17 @@ export class Router {
     client.inbox.prepare(request);
     const isOwn = this.#node.isForOwnSlot(request);
     const way = this.#data.wayOf(client, request, isOwn);
+    if (asker instanceof SubstituteCall && command.isTransaction === true)
+      this.#limitReply(way, client, asker, request);
     if (way === "serve" && !isOwn) return this.#serveIfOwn(client, asker, request);
     return this.#start(way, client, asker, request);
+  }
+
+  /** The coordinator of a cross-shard transaction states its own limit. */
+  #limitReply(way: Way, client: Client, call: SubstituteCall, request: Request): void {
+    const isSent = way === "forward" || (way === "shards" && !this.#routing.isCoordinated(client, request));
+    if (isSent && request.isWrite) call.limitReply(request, this.#replyLimits);
+    else this.#replyLimits.release(client);
   }
 
   #start(way: Way, client: Client, asker: Asker, request: Request): Outcome {

@@ -36,6 +36,7 @@ import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { Request, Requester } from "../../engine/requests/request.ts";
 import type { ShardEnvironment } from "../member.ts";
 import type { RemoteShardProxy } from "../../forwarding/remote-shard-proxy.ts";
+import { ReplyLimits } from "../../forwarding/reply-limits.ts";
 import { allKeysReaders } from "./all-keys.ts";
 import { ConflictQueue } from "./conflict-queue.ts";
 import { awaitShardLevels, awaitSlotOwners } from "./gossip-waits.ts";
@@ -53,7 +54,7 @@ import { runCommand, runTransaction } from "./transaction.ts";
 
 export interface CoordinatorOptions extends Pick<
   ShardEnvironment,
-  "clock" | "commands" | "config" | "random"
+  "clock" | "commands" | "config" | "memoryBudget" | "random"
 > {
   readonly proxy: RemoteShardProxy;
   /** As this node has applied it. That of a gateway has no data. */
@@ -92,6 +93,7 @@ export class Coordinator {
   readonly #time = { offsetMs: 0 };
   readonly #locking = { orderedUntilMs: 0 };
   readonly #conflicts: ConflictQueue;
+  readonly #replyLimits: ReplyLimits;
   readonly #silentShards = new Set<ShardId>();
   readonly #awaitedShards = new Set<ShardId>();
   /** By home. */
@@ -101,6 +103,7 @@ export class Coordinator {
     this.#options = options;
     this.messages = new MessageWaits(options);
     this.#conflicts = new ConflictQueue(options.clock);
+    this.#replyLimits = new ReplyLimits(options.memoryBudget, options.clock);
   }
 
   get openCount(): number {
@@ -280,6 +283,8 @@ export class Coordinator {
       time: this.#time,
       locking: this.#locking,
       conflicts: this.#conflicts,
+      replyLimits: this.#replyLimits,
+      replyBytesMax: undefined,
       silentShards: this.#silentShards,
       awaitedShards: this.#awaitedShards,
       layout: () => this.#layout(),

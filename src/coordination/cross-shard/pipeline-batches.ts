@@ -13,7 +13,7 @@ import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { AttemptResult } from "./attempt.ts";
 import { ScriptThreshold } from "./script-threshold.ts";
 import { PipelineTrial } from "./pipeline-trial.ts";
-import type { Session, SessionClient } from "./session.ts";
+import { replyCopyCount, rulesOfAllShards, type Session, type SessionClient } from "./session.ts";
 import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
 
@@ -60,6 +60,8 @@ const sendingMsMax = 50;
 /** A shard that hangs, or has locked a key, holds up the series of other connections for this share of `election-timeout` at most. */
 const preparingShare = 1 / 4;
 const attemptsMax = 3;
+/** A batch has the commands of many clients, so it gets the reply limit of so many transactions. */
+const batchWeight = 8;
 
 /** What a transaction has done. */
 export interface Executed {
@@ -117,8 +119,19 @@ export class PipelineBatches {
     this.#groups.delete(group);
   }
 
+  /** Each shard gets an equal part of the reply limit, because it runs its commands without knowing the replies of the other shards. */
   *#run(batch: readonly Series[]): Task<BatchResult> {
     const session = this.#sessionOf(batch[0]!);
+    const { replyLimits } = session;
+    const copyCount = replyCopyCount * new Set(batch.flatMap(({ shardIds }) => shardIds)).size;
+    const hasLimit = batch[0]!.isWrite && rulesOfAllShards(session).limitsHeldReplies;
+    const replyBytesMax = hasLimit ? replyLimits.limitFor(batch, copyCount, batchWeight) : undefined;
+    const result = yield* this.#runIn({ ...session, replyBytesMax }, batch);
+    replyLimits.release(batch);
+    return result;
+  }
+
+  *#runIn(session: Session, batch: readonly Series[]): Task<BatchResult> {
     const calls = batch.flatMap((series) => series.calls);
     const { plan, replies } = planOf(batch, session.keyspace().shard?.id ?? "");
     const findings = new Findings();

@@ -45,12 +45,12 @@ export class PipelineTrial {
 
   /** As `Attempt.tryParts`. */
   *run(id: string, atMs: number): Task<ReadonlyMap<ShardId, TriedEnding> | "later" | "alone"> {
-    const { clock, config } = this.#session;
+    const { clock, config, replyBytesMax } = this.#session;
     const startMs = clock.monotonicMs();
     const untilMs = startMs + config.get("election-timeout");
     const shardIds = [...new Set(this.#batch.flatMap((series) => series.shardIds))];
     const mayPublish = this.#batch.some((series) => series.mayPublish);
-    const call = { args: tryArgs(atMs, id, mayPublish), untilMs, abortAtMs: untilMs };
+    const call = { args: tryArgs(atMs, id, mayPublish), untilMs, abortAtMs: untilMs, replyBytesMax };
     const outcomes = yield* askAll(
       this.#session,
       shardIds.map((shardId) => ({ ...call, shardId })),

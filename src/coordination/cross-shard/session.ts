@@ -8,6 +8,7 @@ import { textsIn } from "../../engine/slots/encoded-replies.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import type { ShardCall } from "../../forwarding/forwarded-calls.ts";
+import type { ReplyLimits } from "../../forwarding/reply-limits.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { finishArgs } from "../../shard-entries/cross-shard/messages.ts";
 import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
@@ -51,6 +52,9 @@ export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "
   /** Until when this node's transactions lock shards one after another, on the monotonic clock. */
   readonly locking: { orderedUntilMs: number };
   readonly conflicts: ConflictQueue;
+  readonly replyLimits: ReplyLimits;
+  /** The most that the replies of all shards to the running transaction may have together. */
+  readonly replyBytesMax: number | undefined;
   /** The shards that have not answered a transaction of this node in time, nor any since. */
   readonly silentShards: Set<ShardId>;
   /** The shards for whose feature level this node has waited (gossip-waits.ts). */
@@ -60,6 +64,9 @@ export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "
 }
 
 const electionsAwaited = 2;
+
+/** A coordinator needs five times the size of a reply (forwarding/large-replies.ts). The rest is for the requests that are open beside it. */
+export const replyCopyCount = 5.5;
 
 /** The calls of the session's client. */
 export function callsOf({

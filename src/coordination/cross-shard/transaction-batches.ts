@@ -7,6 +7,7 @@ import { type CallOutcome, outcomeOf } from "../../engine/slots/call-outcome.ts"
 import { elementsIn } from "../../engine/slots/encoded-replies.ts";
 import { isScript } from "../../engine/slots/named-keys.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
+import { limitBytesMax } from "../../forwarding/reply-limits.ts";
 import type { CrossShardTransaction, Plan } from "../../shard-entries/cross-shard/plan.ts";
 import type { AttemptResult } from "./attempt.ts";
 import { claim, type Queued } from "./conflict-queue.ts";
@@ -66,7 +67,7 @@ export function* runBatch(first: Queued, run: BatchRunner): Task<AttemptResult |
   const members = [first, ...others].map(({ member }) => member!);
   const reported: ReportedCall = {};
   const outcome = yield* run({
-    session: { ...first.member!.session, reported },
+    session: { ...first.member!.session, reported, replyBytesMax: sumOfLimits(members) },
     transaction: joined(members.map(({ transaction }) => transaction)),
     checked: members.flatMap(({ checked }) => checked),
   });
@@ -74,6 +75,12 @@ export function* runBatch(first: Queued, run: BatchRunner): Task<AttemptResult |
   if (results[0] !== "alone") passReport(reported.report ?? null, members);
   for (const [at, resume] of resumes.entries()) resume(results[at + 1]!);
   return results[0]!;
+}
+
+/** Undefined if that is as good as no limit. */
+function sumOfLimits(members: readonly BatchMember[]): number | undefined {
+  const bytes = members.reduce((sum, { session }) => sum + (session.replyBytesMax ?? Infinity), 0);
+  return bytes >= limitBytesMax ? undefined : bytes;
 }
 
 function joining(first: Queued, member: BatchMember): readonly Queued[] {

@@ -1,7 +1,7 @@
 // Runs a transaction on whichever shards have its keys, attempt after attempt: a client never sees a retry. Only the time in which a shard
 // is unavailable counts towards `leader-wait-timeout`, and not the time in which other transactions have the locks.
 
-import type { Task } from "../../base/task.ts";
+import { callback, type Task } from "../../base/task.ts";
 import { goesThroughLog } from "../../engine/command.ts";
 import {
   type CallOutcome,
@@ -10,7 +10,7 @@ import {
   outcomeOfError,
   unsent,
 } from "../../engine/slots/call-outcome.ts";
-import { elementsIn, isErrorReply } from "../../engine/slots/encoded-replies.ts";
+import { bodyOf, isErrorReply } from "../../engine/slots/encoded-replies.ts";
 import { type FoundCall, isScript, namedKeysOf } from "../../engine/slots/footprint.ts";
 import { prefixToPin } from "../../engine/slots/missing-keys.ts";
 import { routingKeysOf } from "../../engine/slots/named-keys.ts";
@@ -18,6 +18,7 @@ import { keysTakenBy } from "../../engine/slots/reserved-keys.ts";
 import type { NamedKey } from "../../engine/slots/text-lists.ts";
 import { type InnerCall, transactionArgs } from "../../engine/transactions/codec.ts";
 import { pinGuard } from "../../engine/transactions/watch-tokens.ts";
+import { exceedsReplyLimit } from "../../forwarding/reply-limits.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import {
   type CrossShardTransaction,
@@ -38,7 +39,7 @@ import { awaitEvictions } from "./eviction-waits.ts";
 import { awaitSlotOwners } from "./gossip-waits.ts";
 import { Rounds, roundsMax } from "./rounds.ts";
 import { provideScripts } from "./scripts.ts";
-import { ask, pause, rulesOfAllShards, type Session, timeoutAtOf } from "./session.ts";
+import { ask, pause, replyCopyCount, rulesOfAllShards, type Session, timeoutAtOf } from "./session.ts";
 import { batchMemberOf, runBatch } from "./transaction-batches.ts";
 import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
@@ -61,7 +62,21 @@ export function* runTransaction(
   transaction: CrossShardTransaction,
   checked: readonly FoundCall[] = transaction.calls,
 ): Task<string> {
-  return (yield* new TransactionRun(session, transaction, checked.map(withoutValues)).run()).reply;
+  const { replyLimits } = session;
+  const shortened = checked.map(withoutValues);
+  const owner = {};
+  const run = (): Task<CallOutcome> => {
+    const replyBytesMax = rulesOfAllShards(session).limitsHeldReplies
+      ? replyLimits.limitFor(owner, replyCopyCount)
+      : undefined;
+    return new TransactionRun({ ...session, replyBytesMax }, transaction, shortened).run();
+  };
+  let { reply } = yield* run();
+  const isRepeated = exceedsReplyLimit(reply) && !session.requester.isClosed;
+  if (isRepeated && (yield* callback<boolean>((begin) => replyLimits.awaitTurn({ owner, begin }))))
+    ({ reply } = yield* run());
+  replyLimits.release(owner);
+  return reply;
 }
 
 /** All attempts of one transaction or batch; `run` is called once. */
@@ -219,6 +234,7 @@ class TransactionRun {
       args,
       untilMs,
       protocol: session.requester.reply.protocol,
+      replyBytesMax: session.replyBytesMax,
     });
     if (outcome.kind === "done") yield* awaitEvictions(session, this.#checked, [{ shardId }]);
     if (outcome.kind === "done" || outcome.kind === "unknown") return outcome;
@@ -281,7 +297,8 @@ export function* runCommand(
 /** The reply of a command, from the reply of a transaction that has only this command. */
 export function onlyReplyIn(reply: string): string {
   if (reply.startsWith(discarded)) return `-${reply.slice(discarded.length)}`;
-  return isErrorReply(reply) ? reply : elementsIn(reply)[0]!;
+  // A slice takes no memory, unlike the result of `elementsIn`.
+  return isErrorReply(reply) ? reply : bodyOf(reply);
 }
 
 function isPlainRead({ gathering, probes, shares }: Plan): boolean {

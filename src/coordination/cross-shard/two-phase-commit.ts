@@ -57,6 +57,7 @@ import {
 } from "./attempt.ts";
 import { awaitEvictions, type WrittenShard } from "./eviction-waits.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
+import { homeForPop, homeReplyLimitOf, refusalOfReply, travelBytesMaxOf } from "./held-replies.ts";
 import { idDigits, type Rounds } from "./rounds.ts";
 import { abortOn, ask, askAll, callsOf, decoded, type Session } from "./session.ts";
 
@@ -194,11 +195,17 @@ export class TwoPhaseCommit {
 
   /** The call is about to be sent. */
   #callOf(shardId: ShardId, prepare: Prepare): ShardCall {
-    const { abortAtMs = this.#giveUpAtMs ?? undefined, untilMs } = this.#attempt;
+    const { abortAtMs = this.#giveUpAtMs ?? undefined, session, untilMs } = this.#attempt;
     const args = prepareArgs(this.#findings.clockMs, prepare);
     this.#asked.add(shardId);
     this.#renewal.add(shardId, args);
-    return { shardId, args, untilMs: untilMs + this.#waitedMs, abortAtMs };
+    return {
+      shardId,
+      args,
+      untilMs: untilMs + this.#waitedMs,
+      abortAtMs,
+      replyBytesMax: session.replyBytesMax,
+    };
   }
 
   /** Null when the shard is prepared. */
@@ -260,7 +267,7 @@ export class TwoPhaseCommit {
 
   get #sentBytesMax(): number {
     const { gathering, home } = this.#attempt.plan;
-    const leftBytes = Math.max(0, travelBytesMax - this.#travellingBytes);
+    const leftBytes = Math.max(0, travelBytesMaxOf(this.#attempt) - this.#travellingBytes);
     if (this.#findings.home !== null || gathering?.isHomeFixed === true) return leftBytes;
     return Math.min(leftBytes, Math.max(smallValuesBytesMax, this.#prepared.get(home)?.sentBytes ?? 0));
   }
@@ -332,8 +339,9 @@ export class TwoPhaseCommit {
       (sum, [id, { sentBytes }]) => sum + (id === best ? 0 : sentBytes),
       0,
     );
-    if (travellingBytes <= travelBytesMax) this.#findings.home = best;
+    if (travellingBytes <= travelBytesMaxOf(this.#attempt)) this.#findings.home = best;
     else if (rounds?.dropGuesses() !== true) {
+      if (travellingBytes <= travelBytesMax) return refusalOfReply(this.#attempt);
       const keyspace = session.keyspace();
       const calls = foundCalls(session.commands, steps);
       const keys = [...shares.values()].flatMap((share) => share.keys.values().toArray());
@@ -348,6 +356,10 @@ export class TwoPhaseCommit {
     this.#assertPrepared();
     const probes = new Map(Array.from(this.#prepared, ([shardId, prepared]) => [shardId, prepared.probes]));
     const verdict = plan.decide(repliesOf(plan.probes, probes));
+    const replyBytesMax = homeReplyLimitOf(this.#attempt, this.#prepared.values());
+    if ((replyBytesMax ?? 0) < 0) return this.#end(refusalOfReply(this.#attempt));
+    const home = homeForPop(this.#attempt, probes, verdict);
+    if (home !== null) return ((this.#findings.home = home), this.#end("again"));
     const endings = new Map(
       Array.from(plan.shares.keys(), (shardId) => [
         shardId,
@@ -365,7 +377,7 @@ export class TwoPhaseCommit {
     });
     this.#renewal.commit(plan.home, args);
     this.#mayBeCommitted = true;
-    const answer = yield* ask(session, { shardId: plan.home, args, isRepeatable: true });
+    const answer = yield* ask(session, { shardId: plan.home, args, isRepeatable: true, replyBytesMax });
     this.#renewal.stop();
     const decided = decoded(answer, readOutcome);
     const isRefused = decided === null && !isTransient(answer);
@@ -484,6 +496,7 @@ export class TwoPhaseCommit {
         shardId,
         args: finishArgs(this.#findings.clockMs, this.#id, ending),
         isRepeatable: true,
+        replyBytesMax: plan.isPipeline === true ? session.replyBytesMax : undefined,
       })),
     );
     const outcomes = answers.map((answer) => decoded(answer, readOutcome));

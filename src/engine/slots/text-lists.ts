@@ -10,6 +10,11 @@ export interface NamedKey {
   readonly key: string;
 }
 
+/** The sum of their lengths. */
+export function bytesOfTexts(texts: readonly string[]): number {
+  return texts.reduce((sum, { length }) => sum + length, 0);
+}
+
 /** Every method returns the writer. */
 export class TextWriter {
   readonly texts: string[] = [];

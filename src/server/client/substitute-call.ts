@@ -2,10 +2,12 @@
 // the client's reply. The client's later commands wait meanwhile.
 
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
+import { byteStringOf } from "../../base/byte-strings.ts";
 import { lastingCopyOf } from "../../base/lasting-bytes.ts";
 import type { Forwarded, RunnableCommand } from "../../engine/command.ts";
 import type { LaterReply } from "../../engine/ports/client-port.ts";
 import type { Author, Request, Requester } from "../../engine/requests/request.ts";
+import { exceedsReplyLimit, refusalStartBytes, type ReplyLimits } from "../../forwarding/reply-limits.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { CatchUp } from "./catch-up-waits.ts";
 import type { Client } from "./client.ts";
@@ -19,6 +21,9 @@ export interface SentCommand {
 
 /** Begins an encoded error. */
 const errorMark = 0x2d;
+/** The reply to each command of a transaction is copied to the output if it is small, which matters only if there are many. */
+const uncopiedCommandsMax = 64;
+const copyCounts = { few: 1.125, many: 2.25 } as const;
 
 /** One command of one client, from when the node has taken it to the client's answer. */
 export class SubstituteCall implements Requester {
@@ -34,6 +39,8 @@ export class SubstituteCall implements Requester {
   readonly #ended: (call: SubstituteCall) => void;
   /** If set, the answer waits for it, and the permission is checked again. Only for a read. */
   catchUp: CatchUp | null = null;
+  /** Set if the request has a reply limit. */
+  #limits: ReplyLimits | null = null;
   #later: LaterReply | null = null;
   #remainder: Remainder | null = null;
 
@@ -75,6 +82,14 @@ export class SubstituteCall implements Requester {
     return this.#client.isClosed;
   }
 
+  /** The request is a transaction that writes, and another process will send its reply. That is held whole here. */
+  limitReply(request: Request, limits: ReplyLimits): void {
+    const { length } = this.#client.transaction.queued;
+    const copyCount = length <= uncopiedCommandsMax ? copyCounts.few : copyCounts.many;
+    this.#limits = limits;
+    request.caller = { ...request.caller, replyBytesMax: limits.limitFor(this.#client, copyCount) };
+  }
+
   /** The node has taken the request: the client waits from now on. */
   began(request: Request): void {
     this.#later = this.#client.answerLater();
@@ -91,7 +106,20 @@ export class SubstituteCall implements Requester {
   }
 
   answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void {
-    this.#answer(asBytes(encodedReply), { request, isFromHere: false });
+    const encoded = asBytes(encodedReply);
+    const client = this.#client;
+    const isFirst = this.#limits?.hasTurn(client) === false && !client.isClosed;
+    if (!isFirst || !exceedsReplyLimit(byteStringOf(encoded.subarray(0, refusalStartBytes))))
+      return this.#answer(encoded, { request, isFromHere: false });
+    const refusal = lastingCopyOf(encoded);
+    const { queued } = client.transaction;
+    this.#limits!.awaitTurn({
+      owner: client,
+      // The second EXEC may be refused before it is sent.
+      isAbandoned: () => client.isClosed || client.transaction.queued !== queued,
+      begin: (hasTurn) =>
+        hasTurn ? this.takeBack(request) : this.#answer(refusal, { request, isFromHere: false }),
+    });
   }
 
   takeBack(request: Request): void {
@@ -109,6 +137,7 @@ export class SubstituteCall implements Requester {
       catchUp.onDone = (): void => this.#answer(kept, done);
       return;
     }
+    this.#limits?.release(this.#client);
     const { access, dbIndex, inbox, transaction } = this.#client;
     this.#client.wait.isForwarding = false;
     this.#ended(this);

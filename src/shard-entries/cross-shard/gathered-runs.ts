@@ -14,7 +14,7 @@ import type { AllKeys, Commit, Stub } from "./messages.ts";
 import { type Finder, NeedsFinder } from "./needs.ts";
 import { runCalls } from "./parts.ts";
 import { type PartResult, scopeOf, type StoredPart } from "./stored-parts.ts";
-import { prefixOfCalls, tooLargeError } from "./travelling-values.ts";
+import { prefixOfCalls, tooLargeError, travelBytesMax } from "./travelling-values.ts";
 import { ValueNeedsFinder } from "./value-needs.ts";
 
 export interface GatheredResult extends PartResult {
@@ -143,7 +143,11 @@ export class GatheredRound {
     const failure = this.#finder.needs ?? refusal;
     if (failure !== null) return failure;
     if (this.#changesReadOnlyKey) return crossShardErrors.gatewayMayNotChange;
-    return this.#gathering.isTooLarge ? this.#tooLargeError() : null;
+    const { changedBytes } = this.#gathering;
+    // The changed keys go to the coordinator together with the replies.
+    return changedBytes > travelBytesMax
+      ? this.#tooLargeError()
+      : this.#context.room.refusalOfSender(changedBytes);
   }
 
   /** A flush needs no permission for keys, and each shard repeats it. */

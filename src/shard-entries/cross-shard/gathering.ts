@@ -157,8 +157,13 @@ export class Gathering {
 
   /** The changed keys are too large to be sent back. */
   get isTooLarge(): boolean {
+    return this.changedBytes > travelBytesMax;
+  }
+
+  /** The size of the keys that are sent back. */
+  get changedBytes(): number {
     const changed = this.#gathered.flatMap(({ keys }) => keys.filter((key) => this.#hasChanged(key)));
-    return sizeOfKeys(this.#keyspace, changed) > travelBytesMax;
+    return sizeOfKeys(this.#keyspace, changed);
   }
 
   /** The changes by shard, after the transaction has run these `flushes`. Nothing is sent back for the `readOnly` keys. */

@@ -151,6 +151,8 @@ export interface Prepared {
   readonly isFull?: boolean;
   /** For `Prepare.stubRequest`. `guessedBytes` is the size of all guessed values, sent or not. */
   readonly stubbed?: { readonly stubs: readonly Stub[]; readonly guessedBytes: number } | null;
+  /** The size of the replies when the calls were tried. It is written first, and only for a request with a reply limit. */
+  readonly replyBytes?: number | undefined;
 }
 
 /** A message is published before the stored call at `at`. With `isOwn`, that call publishes it. */
@@ -283,9 +285,13 @@ export function readPrepare(reader: TextReader, id: string): Prepare {
   };
 }
 
+const replyBytesWord = "reply-bytes";
+
 /** The reply of RAFT.PREPARE. */
 export function preparedTexts(prepared: Prepared): readonly string[] {
-  const writer = new TextWriter().text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
+  const writer = new TextWriter();
+  if (prepared.replyBytes !== undefined) writer.text(replyBytesWord).number(prepared.replyBytes);
+  writer.text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
   writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
   writer.keys(prepared.existing).textList(prepared.owners);
   const { isFull, listed, needs, stubbed } = prepared;
@@ -297,8 +303,10 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
 
 /** The inverse of `preparedTexts`. */
 export function readPrepared(reader: TextReader): Prepared {
+  const replyBytes = reader.skips(replyBytesWord) ? reader.number() : undefined;
   const outcome = reader.text();
   return {
+    ...(replyBytes !== undefined && { replyBytes }),
     outcome: outcome === "prepared" || outcome === "changed" ? outcome : "stale",
     clockMs: reader.number(),
     expiryMs: reader.number(),

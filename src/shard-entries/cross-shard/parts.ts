@@ -14,7 +14,7 @@ import type { DataCommand, Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { TransactionBudget } from "../../engine/limits/limit.ts";
 import { type Opening, readUsedKeys } from "./messages.ts";
-import { actualReplyBytesMax, mayReplyTooMuch } from "./pipelines.ts";
+import { actualReplyBytesMax, mayExceedReplyLimit, mayReplyTooMuch } from "./pipelines.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import { followClock } from "../../keyspace/reset-record.ts";
 
@@ -62,6 +62,7 @@ export function refusalOfOpening(
   const isOfSeveral = isPipeline || calls.some(isBoundary);
   if (isOfSeveral && mayReplyTooMuch(context.keyspace, context.commands, calls))
     return crossShardErrors.repliesTooLarge;
+  if (isPipeline && mayExceedReplyLimit(context, calls)) return crossShardErrors.repliesTooLarge;
   return denialOf(context, isPipeline ? calls : checked);
 }
 

@@ -12,6 +12,8 @@ import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
+import { workErrorFor } from "../../resp/work-errors.ts";
+import { type DataCommand, goesThroughLog } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { usesNamedKeysOnly } from "../../engine/slots/ownership.ts";
 import type { CommandTable } from "../../engine/table.ts";
@@ -71,6 +73,26 @@ export function mayReplyTooMuch(
   commands: CommandTable,
   calls: readonly InnerCall[],
 ): boolean {
+  return estimateOfReplies(keyspace, commands, calls).bytes > replyBytesMax;
+}
+
+/** Whether the coordinator may be unable to hold the replies. Sent separately, each reply can pass through it in parts. */
+export function mayExceedReplyLimit(
+  { caller, commands, keyspace }: DataContext,
+  calls: readonly InnerCall[],
+): boolean {
+  if (caller.replyBytesMax === undefined) return false;
+  const { bytes, poppedBytes } = estimateOfReplies(keyspace, commands, calls);
+  return bytes + poppedBytes > caller.replyBytesMax;
+}
+
+/** `poppedBytes` is the most that the fast commands can remove from collections and return. */
+function estimateOfReplies(
+  keyspace: Keyspace,
+  commands: CommandTable,
+  calls: readonly InnerCall[],
+): { readonly bytes: number; readonly poppedBytes: number } {
+  const poppedSizes = new Map<string, number>();
   let bytes = 0;
   const writtenBytes = new Map<string, number>();
   for (const call of foundCalls(commands, calls).flatMap((each) => plainCallsOf(commands, each) ?? [])) {
@@ -83,10 +105,19 @@ export function mayReplyTooMuch(
       if (addedBytes === 0) bytes += earlierBytes;
       if (entry !== undefined && (!flags.includes("fast") || entry.type === "string"))
         bytes += entry.recordBytes;
+      else if (call.command.keySpecs.some(returnsRemoved))
+        poppedSizes.set(idOfKey(named), (entry?.recordBytes ?? 0) + earlierBytes);
     }
   }
-  return bytes > replyBytesMax;
+  return { bytes, poppedBytes: poppedSizes.values().reduce((sum, size) => sum + size, 0) };
 }
+
+function returnsRemoved({ flags }: DataCommand["keySpecs"][number]): boolean {
+  return flags.includes("access") && flags.includes("delete");
+}
+
+/** Replies up to this size do not count towards the coordinator's limit. Those of a whole transaction have 1 MB at most. */
+const smallReplyBytesMax = 512;
 
 const buffer = new ReplyBuffer();
 
@@ -108,6 +139,8 @@ export function runSeparately(
   buffer.protocol = protocol;
   buffer.isUnheard = context.reply === noReply || context.reply.isUnheard === true;
   let bytes = 0;
+  // A part that was tried has kept to the limit then.
+  let heldBytesLeft = scopeOf === undefined ? context.caller.replyBytesMax : undefined;
   return calls.map(({ args, dbIndex }, at) => {
     before?.(at);
     const found = context.commands.lookupAt(level, args);
@@ -117,12 +150,31 @@ export function runSeparately(
     else {
       // It may be this shard's share of a command, whose other shares run whatever happens here.
       const isAdmitted = rules.widensPipelines && found.isWrite && found.command.split !== undefined;
-      const call = { command: found.command, args, dbIndex, caller, isAdmitted };
+      const own = heldBytesLeft === undefined ? caller : { ...caller, replyBytesMax: heldBytesLeft };
+      const call = { command: found.command, args, dbIndex, caller: own, isAdmitted };
       if (bytes > actualReplyBytesMax && !isAdmitted) buffer.error(crossShardErrors.repliesTookTooMuch);
       else if (scopeOf === undefined) context.executeSeparately(call, buffer);
       else context.within(scopeOf(call, at), () => context.executeSeparately(call, buffer));
+      if (heldBytesLeft !== undefined) heldBytesLeft = leftAfterReply(context.commands, call, heldBytesLeft);
     }
     bytes += buffer.sizeBytes;
     return byteStringOf(buffer.takeAll());
   });
+}
+
+/** What the coordinator can hold beside the reply in `buffer`. A write has been refused if its reply is too large; a read is refused here. */
+function leftAfterReply(commands: CommandTable, call: FoundCall, leftBytes: number): number {
+  const { sizeBytes } = buffer;
+  // All replicas must come to the same limit for the next call.
+  if (sizeBytes <= smallReplyBytesMax || callsWithin(commands, call).some(mayDifferBetweenNodes))
+    return leftBytes;
+  if (sizeBytes <= leftBytes || goesThroughLog(call.command))
+    return Math.max(smallReplyBytesMax, leftBytes - sizeBytes);
+  buffer.takeAll();
+  buffer.error(workErrorFor.replyNotHeld(leftBytes));
+  return leftBytes;
+}
+
+function mayDifferBetweenNodes({ command }: FoundCall): boolean {
+  return command.differsBetweenNodes !== undefined;
 }

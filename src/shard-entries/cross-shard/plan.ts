@@ -73,6 +73,8 @@ export interface Plan extends Conditional {
   readonly triedShardIds?: readonly ShardId[];
   /** As `Opening.isPipeline`. */
   readonly isPipeline?: boolean;
+  /** One pop, on the shard that the probes choose. Only at the home can it still be refused for the size of its reply. */
+  readonly isPop?: boolean;
 }
 
 export interface GatheringPlan {
@@ -94,7 +96,7 @@ export interface WantedValues {
 }
 
 export interface PlanOptions {
-  /** The home that is wanted for a gathered transaction. */
+  /** The home that is wanted for a gathered transaction or a pop. */
   readonly home: ShardId | null;
   /** A transaction that lacks keys is rolled back, and gets them in its next round. */
   readonly hasRounds: boolean;
@@ -148,7 +150,12 @@ export function planOf(
   }
   const sorted = sortedShares(shares);
   const [home = sorted.keys().next().value!, ...triedShardIds] = reaching;
-  return { ...divided, shares: sorted, home, triedShardIds, isClusterWide, gathering: null };
+  const plan = { ...divided, shares: sorted, home, triedShardIds, isClusterWide, gathering: null };
+  if (divided.probes.length === 0 || calls[0]!.command.pop === undefined) return plan;
+  // The keys behind the first one that exists were left out (coordination/cross-shard/blocking.ts).
+  const popping =
+    options.home !== null && shares.has(options.home) ? options.home : divided.probes.at(-1)!.shardId;
+  return { ...plan, home: popping, isPop: true };
 }
 
 /** The pinned database to which a transaction is confined, if it has a command on all keys of that database; else null. */

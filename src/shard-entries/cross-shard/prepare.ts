@@ -10,6 +10,7 @@ import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { workErrorFor } from "../../resp/work-errors.ts";
 import { levelOfShard } from "../../shard-state/remote-levels.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
@@ -21,7 +22,6 @@ import { roundOf, startMsOf, transactionAgeMsMax } from "../../shard-state/trans
 import { permitsPrepare } from "./gateway-rules.ts";
 import { listKeys } from "./listing.ts";
 import {
-  type Needs,
   type Prepare,
   type Prepared,
   preparedTexts,
@@ -30,8 +30,8 @@ import {
   writePartCalls,
 } from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
-import { type NamedKey, TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
-import { canBeRolledBack, storedPartOf, tryPart } from "./stored-parts.ts";
+import { bytesOfTexts, type NamedKey, TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
+import { canBeRolledBack, type PartResult, storedPartOf, tryPart } from "./stored-parts.ts";
 import { selectValues } from "./stubs.ts";
 import { piecesOf, refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
 import { withLinkedKeys } from "../../engine/slots/linked-keys.ts";
@@ -58,10 +58,16 @@ export const prepareCommand = dataCommand({
     if (refusal !== null) return reply.error(refusal);
     const clockMs = Math.ceil(keyspace.clockMs);
     const outcome = outcomeOf(context, shard, prepare);
-    const found = outcome === "prepared" ? lock(context, shard, prepare) : nothingFound;
-    const needs = outcome === "prepared" ? trialOf(context, shard, prepare) : null;
+    const probes = outcome === "prepared" ? runCalls(context, prepare.probes, 2) : [];
+    const { replyBytesMax } = context.caller;
+    // A later call may reply with the element that a probe has read.
+    if (replyBytesMax !== undefined && bytesOfTexts(probes) > replyBytesMax)
+      return reply.error(workErrorFor.replyNotHeld(replyBytesMax));
+    const found = outcome === "prepared" ? lock(context, shard, prepare, probes) : nothingFound;
+    const { failure: needs, replies } = outcome === "prepared" ? trialOf(context, shard, prepare) : notTried;
+    const replyBytes = replyBytesMax === undefined ? undefined : bytesOfTexts(replies);
     if (typeof needs !== "string")
-      return answerTexts(reply, preparedTexts({ outcome, clockMs, ...found, needs }));
+      return answerTexts(reply, preparedTexts({ outcome, clockMs, ...found, needs, replyBytes }));
     shard.transactions.end(prepare.id, false, keyspace.clockMs);
     reply.error(needs);
   },
@@ -70,6 +76,8 @@ export const prepareCommand = dataCommand({
 type Found = Omit<Prepared, "outcome" | "clockMs">;
 
 const nothingFound: Found = { expiryMs: 0, probes: [], sentBytes: 0, pieces: [], existing: [], owners: [] };
+
+const notTried: PartResult = { replies: [], failure: null };
 
 function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string | null {
   const { keyspace, caller } = context;
@@ -121,11 +129,10 @@ function asOfMsOf({ stubRequest }: Prepare): number {
   return stubRequest?.asOfMs ?? 0;
 }
 
-function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
+function lock(context: DataContext, shard: Shard, prepare: Prepare, probes: readonly string[]): Found {
   const { keyspace, caller } = context;
   const { id, home, isWhole, keys, sent, stubRequest } = prepare;
   assert(!shard.transactions.ended.has(id), "a transaction that has ended not to be prepared again");
-  const probes = runCalls(context, prepare.probes, 2);
   const part = new TextWriter().text(caller.user).flag(caller.noMemory);
   const { texts } = writePartCalls(part, prepare);
   const names = lockedNamesOf(keyspace.pins, withLinkedKeys(keyspace, keys));
@@ -178,15 +185,15 @@ function reportOf(context: DataContext, shard: Shard, prepare: Prepare): Omit<Fo
 }
 
 /** As `tryPart`, if the coordinator has asked for that, or a limit might stop the part when the transaction is decided already. */
-function trialOf(context: DataContext, shard: Shard, prepare: Prepare): Needs | string | null {
+function trialOf(context: DataContext, shard: Shard, prepare: Prepare): PartResult {
   const { calls, home, id, isPipeline, trialAtMs = 0 } = prepare;
   const runsWhenDecided = home !== shard.id && !isPipeline && calls.length > 0;
   const isForLimits = runsWhenDecided && context.attempts.needsLimits && canBeRolledBack(context, calls);
-  if (trialAtMs === 0 && !isForLimits) return null;
+  if (trialAtMs === 0 && !isForLimits) return notTried;
   const part = storedPartOf(id, shard.transactions.prepared.get(id)!, context.keyspace.level);
-  const failure = tryPart(context, part, trialAtMs || null);
-  if (failure === null) shard.transactions.reserveMemory(id, context.room.peakBytes);
-  return failure;
+  const result = tryPart(context, part, trialAtMs || null);
+  if (result.failure === null) shard.transactions.reserveMemory(id, context.room.peakBytes);
+  return result;
 }
 
 /** The earliest expiry time of the keys and their fields; 0 if none has a TTL. */

@@ -87,13 +87,17 @@ export function runPart(
   });
 }
 
-/** Runs a part and rolls it back; without `atMs`, only for the limits. Returns as `PartResult.failure`. */
-export function tryPart(context: DataContext, part: StoredPart, atMs: number | null): Needs | string | null {
+/** Runs a part and rolls it back; without `atMs`, only for the limits. */
+export function tryPart(context: DataContext, part: StoredPart, atMs: number | null): PartResult {
   const { attempts, keyspace } = context;
   return context.within(scopeOf(context, part, atMs ?? keyspace.clockMs, keyspace.shard!.id), () => {
     const options = { isForKeys: atMs !== null, keeps: () => false };
-    const obstacle = attempts.run(() => void runCalls(context, part.calls, part.protocol), options);
-    return failureOf(attempts.ofTransaction(obstacle));
+    let replies: readonly string[] = [];
+    const obstacle = attempts.run(
+      () => void (replies = runCalls(context, part.calls, part.protocol)),
+      options,
+    );
+    return { replies, failure: failureOf(attempts.ofTransaction(obstacle)) };
   });
 }
 

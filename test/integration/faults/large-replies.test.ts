@@ -45,3 +45,47 @@ if (canLimitMemory())
       expect(killed()).toEqual([]);
     },
   );
+
+if (canLimitMemory())
+  long(scenario)(
+    "a gateway of 100 MB delivers a reply that it has to hold, or refuses its write",
+    async (place) => {
+      const { gateway, killed } = await smallCluster(place, {
+        megabytes: 2048,
+        machineCount: 1,
+        shardCount: 2,
+        gatewayMegabytes: 100,
+      });
+      const clients = await Promise.all(range(6, () => gateway.connect()));
+      const script = "redis.call('incr', KEYS[2]) return redis.call('lpop', KEYS[1], ARGV[1])";
+      const forms = {
+        multi: (key, other, count) => [["MULTI"], ["INCR", other], ["LPOP", key, count], ["EXEC"]],
+        ping: (key, _other, count) => [["MULTI"], ["PING"], ["LPOP", key, count], ["EXEC"]],
+        script: (key, other, count) => [["EVAL", script, "2", key, other, count]],
+        lmpop: (key, other, count) => [["LMPOP", "2", other, key, "LEFT", "COUNT", count]],
+      };
+      /** Whether the jobs have arrived. If not, they must still be in their list. */
+      const pop = async (client, form, count, number) => {
+        const [key, other] = number % 2 === 0 ? ["{a}", "{b}"] : ["{b}", "{a}"];
+        const reply = (await client.askAll(forms[form](key + number, `${other}n`, `${count}`))).at(-1);
+        const isRefused = typeof reply === "string";
+        if (isRefused) expect(reply).toMatch(/^-(EXECABORT .*)?OOM /);
+        else expect((form === "script" ? reply : reply[1]).every((job, at) => job === jobOf(at))).toBeTrue();
+        expect(await client.ask("LLEN", key + number)).toBe(isRefused ? count : 0);
+        return !isRefused;
+      };
+      const run = async (form, count, clientCount) => {
+        await clients[0].ask("FLUSHALL");
+        for (const number of range(clientCount, (at) => at))
+          await clients[0].askAll(
+            range(count, (at) => ["RPUSH", `{${"ab"[number % 2]}}${number}`, jobOf(at)]),
+          );
+        return Promise.all(range(clientCount, (at) => pop(clients[at], form, count, at)));
+      };
+      for (const form of Object.keys(forms)) {
+        expect([form, await run(form, 30, 6)]).toEqual([form, range(6, () => true)]);
+        expect([form, await run(form, 800, 2)]).toEqual([form, [false, false]]);
+      }
+      expect(killed()).toEqual([]);
+    },
+  );

@@ -16,7 +16,13 @@ const kinds = ["gateway", "follower", "node of another shard"];
 /** The entrance has about 1 MB left, and the list {a}jobs has 3 MB. With two shards, {b} is in the second. */
 function worldOf(
   kind,
-  { shards = kind === "node of another shard" ? 2 : 1, isWatched, seed, ...options } = {},
+  {
+    shards = kind === "node of another shard" ? 2 : 1,
+    isWatched,
+    seed,
+    limitBytes = 16 * megabyte,
+    ...options
+  } = {},
 ) {
   const settings = { standalone: "yes", "proxy-response-timeout": "1000" };
   const world = new GatewayWorld({ shards, settings, isWatched, seed }).form();
@@ -34,7 +40,7 @@ function worldOf(
   whole.run(100);
   const { server } = entrance.serving ?? entrance.process;
   const leave = (bytes) => {
-    entrance.memory.limitBytes = 16 * megabyte;
+    entrance.memory.limitBytes = limitBytes;
     entrance.memory.otherBytes = 0;
     server.memoryBudget.measure();
     entrance.memory.otherBytes = server.memoryBudget.spareBytes - bytes;
@@ -132,24 +138,173 @@ test("a gateway passes on what it has collected when its memory runs out", () =>
   expect(all()).toEqual(["jobs"]);
 });
 
-test("a gateway waits for memory where it needs the whole reply, and closes the connection if none comes", () => {
+test("a gateway waits for memory if that has gone since it has sent the limit of a reply", () => {
   const site = worldOf("gateway");
-  const transaction = ["MULTI", "LPOP {a}jobs 30", "PING", "EXEC"];
-  const { all } = slowClient(site, ...transaction);
+  site.leave(14 * megabyte);
+  site.whole.network.throttle(site.leader.name, site.entrance.name, 16);
+  const { all } = slowClient(site, "MULTI", "LPOP {a}jobs 30", "PING", "EXEC");
+  site.whole.run(300);
+  site.leave(0);
   site.whole.run(500);
   site.leave(10 * megabyte);
   expect(all().at(-1)).toBe("[jobs, PONG]");
-  site.fill("{a}jobs");
-  site.leave(megabyte);
-  expect(slowClient(site, ...transaction).all()).toEqual(["OK", "QUEUED", "QUEUED", "closed"]);
 });
 
-long(test)("a transaction on two shards commits on both although its gateway cannot hold the reply", () => {
-  const site = worldOf("gateway", { shards: 2 });
-  const { all } = slowClient(site, "MULTI", "LPOP {a}jobs 30", "INCR {b}n", "EXEC");
-  expect(all().at(-1)).toBe("closed");
-  site.whole.runUntil("no locks are left", () => site.world.leftovers().length === 0, 60_000);
-  expect(site.world.talk(site.entrance).ask("LLEN {a}jobs", "GET {b}n")).toEqual(["0", "1"]);
+const refused = "-OOM The reply needs more memory than th";
+const aborted = "-EXECABORT Transaction discarded because";
+const script = "redis.call('incr',KEYS[2])return(redis.call('lpop',KEYS[1],30))";
+/** The commands, the reply if there is no memory, and the reply if there is. */
+const heldWrites = [
+  ["MULTI; LPOP $jobs 30; INCR $n; EXEC", aborted, "[jobs, 1]"],
+  ["MULTI; LPOP $jobs 30; PING; INCR $n; EXEC", aborted, "[jobs, PONG, 1]"],
+  [`EVAL ${script} 2 $jobs $n`, refused, "jobs"],
+  ["LMPOP 2 $n $jobs LEFT COUNT 30", refused, "[$jobs, jobs]"],
+  ["BLMPOP 0 2 $jobs $n LEFT COUNT 30", refused, "[$jobs, jobs]"],
+  ["MULTI; LMPOP 2 $jobs $n LEFT COUNT 30; EXEC", aborted, "[[$jobs, jobs]]"],
+];
+
+/** `leave` works up to 50 MB. */
+function shardedWorldOf(kind) {
+  return worldOf(kind, { shards: 2, limitBytes: 64 * megabyte });
+}
+
+describe.each(kinds)("a %s that has to hold the reply of a write", (kind) => {
+  const each = (rows) => (kind === "gateway" ? test.each(rows) : long(test.each(rows)));
+
+  // Either shard may be the home.
+  const placements = [
+    ["{a}jobs", "{b}n"],
+    ["{b}jobs", "{a}n"],
+  ];
+  each(sized({ quick: placements.slice(0, 1), long: placements }))(
+    "refuses a write on %s and %s whole without memory, and delivers it with memory",
+    (key, counter) => {
+      const site = shardedWorldOf(kind);
+      const talk = site.world.talk(site.leader);
+      const named = (text) => text.replaceAll("$jobs", key).replaceAll("$n", counter);
+      for (const [lines, refusal, reply] of heldWrites) {
+        const send = () =>
+          slowClient(site, ...named(lines).split("; "))
+            .all()
+            .at(-1);
+        site.leave(50 * megabyte);
+        talk.ask(`DEL ${key}`, `DEL ${counter}`);
+        site.fill(key);
+        site.leave(4 * megabyte);
+        expect([lines, send(), ...talk.ask(`LLEN ${key}`, `EXISTS ${counter}`)]).toEqual([
+          lines,
+          refusal,
+          "30",
+          "0",
+        ]);
+        site.leave(20 * megabyte);
+        expect([lines, send(), ...talk.ask(`LLEN ${key}`)]).toEqual([lines, named(reply), "0"]);
+      }
+      site.whole.runUntil("no locks are left", () => site.world.leftovers().length === 0, 60_000);
+    },
+  );
+
+  each(["MULTI; PING", "WATCH {a}n; MULTI"])("does so for a transaction that begins with %s", (start) => {
+    const site = worldOf(kind);
+    const talk = site.world.talk(site.leader);
+    const send = () =>
+      slowClient(site, ...start.split("; "), "INCR {a}n", "LPOP {a}jobs 30", "EXEC", "ECHO next")
+        .all()
+        .slice(-2);
+    expect([...send(), ...talk.ask("LLEN {a}jobs", "EXISTS {a}n")]).toEqual([aborted, "next", "30", "0"]);
+    site.leave(4 * megabyte);
+    expect(send()).toEqual([start.endsWith("PING") ? "[PONG, 1, jobs]" : "[1, jobs]", "next"]);
+  });
+});
+
+long(test)("the replies of all shards count together", () => {
+  const site = shardedWorldOf("gateway");
+  site.fill("{b}jobs");
+  const send = () => slowClient(site, "MULTI", "LPOP {a}jobs 30", "LPOP {b}jobs 30", "EXEC").all().at(-1);
+  site.leave(20 * megabyte);
+  expect(send()).toBe(aborted);
+  site.leave(40 * megabyte);
+  expect(send()).toBe("[jobs, jobs]");
+});
+
+test("transactions whose replies fit only one at a time run one after the other", () => {
+  const site = shardedWorldOf("gateway");
+  const numbers = [0, 1, 2, 3];
+  for (const at of numbers) site.fill(`{a}${at}`);
+  site.leave(20 * megabyte);
+  const clients = numbers.map((at) => slowClient(site, "MULTI", `LPOP {a}${at} 30`, `INCR {b}${at}`, "EXEC"));
+  site.whole.network.throttle(site.leader.name, site.entrance.name, 16);
+  site.whole.run(700);
+  const lengths = site.world.talk(site.leader).ask(...numbers.map((at) => `LLEN {a}${at}`));
+  expect(lengths.toSorted()).toEqual(["0", "30", "30", "30"]);
+  expect(clients.map(({ all }) => all().at(-1))).toEqual(numbers.map(() => "[jobs, 1]"));
+});
+
+long(test)("a client that disconnects while it waits for its second attempt holds up no other", () => {
+  const site = worldOf("gateway");
+  for (const at of [0, 1, 2]) site.fill(`{a}${at}`);
+  site.leave(4 * megabyte);
+  site.whole.network.throttle(site.leader.name, site.entrance.name, 16);
+  const clients = [0, 1, 2].map((at) => {
+    const slow = slowClient(site, "MULTI", `LPOP {a}${at} 30`, "PING", "EXEC");
+    site.whole.run(100);
+    return slow;
+  });
+  clients[1].client.close();
+  expect([clients[0].all().at(-1), clients[2].all().at(-1)]).toEqual(["[jobs, PONG]", "[jobs, PONG]"]);
+});
+
+test.each(["LPOP {a}jobs 30", "EVAL return(redis.call('lpop',KEYS[1],30)) 1 {a}jobs"])(
+  "%s in a pipeline over two shards passes through if the gateway cannot hold it",
+  (pop) => {
+    const site = shardedWorldOf("gateway");
+    const others = Array.from({ length: 20 }, (_, at) => `INCR {${"ab"[at % 2]}}${at}`);
+    const ones = others.map(() => "1");
+    const { counts } = site.entrance.serving.gateway.coordinator;
+    expect(slowClient(site, ...others.slice(0, 10), pop, ...others.slice(10)).all()).toEqual(
+      ones.toSpliced(10, 0, "jobs"),
+    );
+    expect(slowClient(site, ...others).all()).toEqual(others.map(() => "2"));
+    expect(counts.commits).toBeGreaterThan(0);
+  },
+);
+
+test("a read in a pipeline over two shards is refused if its reply would displace those of the writes", () => {
+  const site = shardedWorldOf("gateway");
+  site.whole.expectCall(site.leader.name, ["HSET", "{a}hash", "field", jobs.join("")], /^1$/);
+  const others = Array.from({ length: 10 }, (_, at) => `INCR {${"ab"[at % 2]}}${at}`);
+  const replies = slowClient(site, ...others, "HGET {a}hash field", ...others).all();
+  expect(replies).toEqual([...others.map(() => "1"), refused, ...others.map(() => "2")]);
+});
+
+test("the values that a script sends back to another shard count as its reply", () => {
+  const site = shardedWorldOf("gateway");
+  const fill = "for _,key in ipairs(KEYS) do redis.call('SETRANGE', key, 3000000, 'x') end return 1";
+  const send = () => {
+    const client = slowClient(site);
+    client.send("EVAL", fill, "2", "{a}text", "{b}text");
+    client.send("EXISTS", "{a}text", "{b}text");
+    return client.all();
+  };
+  expect(send()).toEqual([refused, "0"]);
+  site.leave(30 * megabyte);
+  expect(send()).toEqual(["1", "2"]);
+});
+
+long(test)("a gateway of the previous feature level sends no limit", () => {
+  const site = worldOf("gateway", { shards: 2, featureLevel: featureLevel - 1 });
+  expect(slowClient(site, "MULTI", "LPOP {a}jobs 8", "INCR {b}n", "EXEC").all().at(-1)).toStartWith(
+    "[[-0-job",
+  );
+});
+
+test("a move of one large element between shards is refused whole", () => {
+  const site = shardedWorldOf("gateway");
+  site.whole.expectCall(site.leader.name, ["RPUSH", "{a}one", jobs.join("")], /^1$/);
+  const send = () => slowClient(site, "LMOVE {a}one {b}one LEFT LEFT", "LLEN {a}one", "LLEN {b}one").all();
+  expect(send()).toEqual([refused, "1", "0"]);
+  site.leave(20 * megabyte);
+  expect(send()).toEqual([jobs[0].slice(0, 40), "0", "1"]);
 });
 
 test("a leader that is short of memory still pauses a reply that passes through", () => {

@@ -84,7 +84,7 @@ if (canLimitMemory())
       };
       for (const form of Object.keys(forms)) {
         expect([form, await run(form, 30, 6)]).toEqual([form, range(6, () => true)]);
-        expect([form, await run(form, 800, 2)]).toEqual([form, [false, false]]);
+        expect([form, await run(form, form === "ping" ? 600 : 200, 2)]).toEqual([form, [false, false]]);
       }
       expect(killed()).toEqual([]);
     },

@@ -456,10 +456,10 @@ test.each(["INFO", "OBJECT IDLETIME k"])(
   "a script that fails at %s is rolled back, but it may catch the error",
   (line) => {
     const h = new CommandHarness();
-    const run = (call) =>
+    const runWith = (call) =>
       h.runArgs(["EVAL", `redis.call('INCR', 'k') redis.${call}(unpack(ARGV))`, "0", ...line.split(" ")]);
-    expect(run("call")).toContain("not allowed from script");
+    expect(runWith("call")).toContain("not allowed from script");
     expect(h.run("GET k")).toBe("(nil)");
-    expect([run("pcall"), h.run("GET k")]).toEqual(["(nil)", '"1"']);
+    expect([runWith("pcall"), h.run("GET k")]).toEqual(["(nil)", '"1"']);
   },
 );

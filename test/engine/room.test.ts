@@ -36,7 +36,7 @@ test("on a full cluster, an operation is judged at its end", () => {
   expect(replica.script({ ...full(1), lacksDisk: true }, worker, result)).toContain(errors.diskNearlyFull);
   expect(replica.script(full(1.5), worker, "r")).toBe('"b"');
   expect(replica.script(full(2), worker, "result")).toBe(oom);
-  expect(replica.one(full(3), exec("SREM pending x", "SADD done x"))).toMatch(aborted);
+  expect(replica.one(full(3), exec("SREM pending x", "SADD finished x"))).toMatch(aborted);
   expect(replica.entry(null, "LLEN jobs", "HLEN done", "SCARD pending")).toEqual(
     [2, 2, 2].map((count) => `(integer) ${count}`),
   );

@@ -182,6 +182,10 @@ export class InnerCallLog implements InnerCalls {
       this.#recentErrors.splice(this.#errorCountBefore);
       this.hasRun = this.#hadRunBefore;
     }
+    while (this.#slow[0]?.isOfScript === true) {
+      const { command, args, tookMs } = this.#slow.shift()!;
+      this.#statistics.slowCommands.record(theScript, command, args, tookMs);
+    }
     if (count === pendingCallsMax)
       for (const timing of this.#timings.values()) this.#endExcess(timing, isKept);
     this.#isAttempt = false;

@@ -212,7 +212,7 @@ export class TextBlocks {
     return compareBytes(block, from, endOfText(block, at) - from, text) < 0;
   }
 
-  /** Puts another value beside a text. Its address then, which stays when the value takes as much space as the old one. */
+  /** Puts another value beside a text. Its address then, which usually stays when the value takes as much space as the old one. */
   setValue(address: number, value: ByteString): number {
     const block = this.#blockOf(address);
     const from = offsetOf(address);
@@ -228,7 +228,9 @@ export class TextBlocks {
     const newBytes = valueFrom - from + bytesFor(value);
     this.#contentBytes += roomFor(newBytes, narrowShift) - roomFor(bytes, narrowShift);
     const shift = shiftOf(address >>> placeBits);
-    if (roomFor(newBytes, shift) === roomFor(bytes, shift)) {
+    // A block that has lost records since a fork is not copied: if the others leave it too, they would take their memory three times.
+    const { sharesData } = this.#blocks.pageAt(address >>> placeBits);
+    if (roomFor(newBytes, shift) === roomFor(bytes, shift) && !sharesData) {
       writeText(this.#writable(address), valueFrom, value, long);
       return address;
     }
@@ -265,9 +267,10 @@ export class TextBlocks {
     const from = offsetOf(address);
     const page = this.#blocks.pageAt(address >>> placeBits);
     const block = page.read();
+    const { sharesData } = page;
     this.#free(address, this.#endOfRecord(block, from) - from);
     // The blocks to which records move can have this memory. Otherwise a large deletion would need half as much again as it leaves.
-    if (page.holders === 0 && page.pager === null) freeBytes(block);
+    if (page.holders === 0 && page.pager === null && !sharesData) freeBytes(block);
   }
 
   /** See `Forkable.prefetch`: the pages of the record at `address`. */
@@ -356,7 +359,7 @@ export class TextBlocks {
     const room = roomFor(bytes, shiftOf(number));
     const { count, length } = this.#blocks.pageAt(number);
     this.#liveBytes -= room;
-    if (count > room) return void (this.#blocks.own(number).count -= room);
+    if (count > room) return void (this.#blocks.ownCount(number).count -= room);
     this.#usedBytes -= length;
     if (number !== this.#open) return this.#numbers.delete(number);
     const page = this.#blocks.own(number);

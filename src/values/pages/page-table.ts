@@ -52,6 +52,13 @@ export class PageTable<Data extends PageData> implements SharedPart {
     return page.holders === 1 ? page : (items[number & (rowLength - 1)] = page.own());
   }
 
+  /** As `own`, by `Page.ownCount`. */
+  ownCount(number: number): Page<Data> {
+    if (number === 0) return (this.#first = (this.#first as Page<Data>).ownCount());
+    const { items } = this.#ownRow(number >>> rowShift);
+    return (items[number & (rowLength - 1)] = (items[number & (rowLength - 1)] as Page<Data>).ownCount());
+  }
+
   /** Releases the page that the slot had. A new page is the table's from now on. */
   set(number: number, slot: Slot<Data>): void {
     if (slot instanceof Page) slot.attach(this.#pager);

@@ -55,12 +55,19 @@ export class Page<Data extends PageData = PageData> {
   stored = 0;
   /** By `pageClock`. */
   usedAt = 0;
+  /** Counts the pages that have the same data since `ownCount`; null if there has been no other. */
+  #dataUsers: { count: number } | null = null;
 
   constructor(data: Data | null, form: PageForm, length: number, count: number) {
     this.data = data;
     this.form = form;
     this.length = length;
     this.count = count;
+  }
+
+  /** Another page has the same data, so `write` would copy them. */
+  get sharesData(): boolean {
+    return this.#dataUsers !== null && this.#dataUsers.count > 1;
   }
 
   /** The data, not to be changed. */
@@ -72,6 +79,10 @@ export class Page<Data extends PageData = PageData> {
 
   /** The data, to be changed in place. The page is not shared. */
   write(): Data {
+    if (this.#dataUsers !== null) {
+      if (this.sharesData) announceCopy();
+      this.#ownData();
+    }
     const data = this.read();
     if (this.stored !== 0) this.pager!.forgetStored(this);
     return data;
@@ -100,13 +111,41 @@ export class Page<Data extends PageData = PageData> {
   own(): Page<Data> {
     if (this.holders > 1) announceCopy();
     if (this.holders === 1) return this;
-    const { count, data, form, length } = this;
-    const copy = new Page(
-      data === null || typeof data === "string" ? data : (copyOfData(data, data.length) as Data),
-      form,
-      length,
-      count,
-    );
+    const { data } = this;
+    return this.#copyWith(data === null || typeof data === "string" ? data : (copyOfData(data, data.length) as Data));
+  }
+
+  /** As `own`, for a holder that changes only `count`. Without a pager, the data are copied only when one of the two pages is written to. */
+  ownCount(): Page<Data> {
+    if (this.holders > 1) announceCopy();
+    if (this.holders === 1 || this.pager !== null) return this.own();
+    const copy = this.#copyWith(this.data);
+    (copy.#dataUsers = this.#dataUsers ??= { count: 1 }).count++;
+    return copy;
+  }
+
+  /** Removes a holder. */
+  release(): void {
+    if (--this.holders > 0) return;
+    const isLastUser = this.#leaveData();
+    if (this.pager !== null) return this.pager.remove(this);
+    pageGrowth.bytes -= this.length;
+    if (isLastUser) keepAsSpare(this.data);
+  }
+
+  /** Does nothing if the page has a pager already, or `pager` is null. */
+  attach(pager: Pager | null): this {
+    if (pager === null || this.pager !== null) return this;
+    // A pager frees the data of its pages.
+    this.#ownData();
+    pager.add(this);
+    return this;
+  }
+
+  /** A page for one of the holders of this one. */
+  #copyWith(data: Data | null): Page<Data> {
+    const { count, form, length } = this;
+    const copy = new Page(data, form, length, count);
     this.holders--;
     copy.stored = this.stored;
     pageGrowth.copiedBytes += length;
@@ -115,21 +154,21 @@ export class Page<Data extends PageData = PageData> {
     return copy;
   }
 
-  /** Removes a holder. */
-  release(): void {
-    if (--this.holders > 0) return;
-    if (this.pager !== null) return this.pager.remove(this);
-    pageGrowth.bytes -= this.length;
-    keepAsSpare(this.data);
+  #ownData(): void {
+    const data = this.data as Buffer | Int32Array;
+    if (this.sharesData) this.#setData(copyOfData(data, data.length) as Data);
+    else this.#leaveData();
   }
 
-  /** Does nothing if the page has a pager already, or `pager` is null. */
-  attach(pager: Pager | null): this {
-    if (pager !== null && this.pager === null) pager.add(this);
-    return this;
+  /** Returns whether no other page has the data. */
+  #leaveData(): boolean {
+    const users = this.#dataUsers;
+    this.#dataUsers = null;
+    return users === null || --users.count === 0;
   }
 
   #setData(data: Data): void {
+    this.#leaveData();
     if (this.pager === null) this.data = data;
     else this.pager.setData(this, data);
   }

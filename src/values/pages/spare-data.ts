@@ -2,6 +2,7 @@
 // Allocating the copies was a quarter of the time of such a script, so the next one uses the buffers of those originals.
 
 import { recordGarbage } from "../../base/command-garbage.ts";
+import { freeBytes } from "../../base/free-bytes.ts";
 
 type Data = Buffer | Int32Array;
 
@@ -26,7 +27,8 @@ export function collectSpares(free: () => void): void {
 export function keepAsSpare(data: Data | string | null): boolean {
   if (!isCollecting || data === null || typeof data === "string") return false;
   if (data.length === 0 || data.byteLength > spareBytesMax) return false;
-  if (spares.push(data) > spareCountMax) spares.shift();
+  // As garbage, the others would count as used memory when the leader measures for the next operation.
+  if (spares.push(data) > spareCountMax) freeBytes(spares.shift()!);
   return true;
 }
 

@@ -3,6 +3,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { hashOf } from "../../../src/values/collections/string-hash.ts";
 import { TextBlocks } from "../../../src/values/collections/text-blocks.ts";
 import { limitTexts } from "../../../src/values/collections/text-limits.ts";
+import { collectSpares } from "../../../src/values/pages/spare-data.ts";
 
 /** Around every length at which the form of a text changes. */
 const lengths = [0, 1, 3, 4, 16, 17, 64, 65, 127, 128, 255, 256, 1022, 1023, 1024, 70_000];
@@ -92,4 +93,25 @@ test.each([2 ** 20, 3])("what is dead is given back, whatever is replaced and re
   settle();
   const pages = texts.sharedParts.flatMap((part) => Array.from(part.pages()));
   expect(pages.map(({ length }) => length)).toEqual([0]);
+});
+
+test("records leave a forked block without a copy of it, and both sides keep their texts", () => {
+  const texts = new TextBlocks(true);
+  const addresses = Array.from({ length: 2000 }, (_, at) => texts.add(`f${at}`, "old".repeat(30)));
+  const fork = texts.fork();
+  const buffersOf = ({ sharedParts }) => [...sharedParts[0].pages()].map((page) => page.read());
+  const shared = new Set(buffersOf(fork));
+  for (const address of addresses.filter((_, at) => at % 3 === 0)) texts.release(address);
+  const moved = addresses.map((address, at) => (at % 3 === 2 ? texts.setValue(address, "new".repeat(30)) : address));
+  expect(buffersOf(texts).filter((buffer) => shared.has(buffer)).length).toBeGreaterThan(shared.size - 3);
+
+  const other = addresses.map((address) => fork.setValue(address, "own".repeat(30)));
+  expect(new Set(other.map((address) => fork.valueAt(address)))).toEqual(new Set(["own".repeat(30)]));
+  const last = texts.fork();
+  for (const address of moved.filter((_, at) => at % 3 === 2)) last.release(address);
+  collectSpares(() => {
+    for (const { sharedParts } of [fork, last]) sharedParts[0].free();
+  });
+  for (const [at, address] of moved.entries())
+    if (at % 3 > 0) expect(texts.valueAt(address)).toBe((at % 3 === 1 ? "old" : "new").repeat(30));
 });

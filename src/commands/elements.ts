@@ -1,6 +1,7 @@
 // What the commands of hashes, sets and sorted sets share that take elements in no order of theirs: a step of a walk (HSCAN, SSCAN,
 // ZSCAN), several drawn at random (HRANDFIELD, SRANDMEMBER, ZRANDMEMBER), and some by name that go (HDEL, SREM, ZREM).
 
+import { announceRemoval } from "./costs/elements.ts";
 import type { Arguments } from "../base/argument-views.ts";
 import type { ByteString } from "../base/byte-range.ts";
 import { recordGarbage } from "../base/command-garbage.ts";
@@ -156,6 +157,7 @@ export function deleteElements<Value extends Collection & { delete(name: ByteStr
   if (entry === null) return;
   let count = 0;
   if (entry !== undefined) {
+    announceRemoval(context, entry, args.length - 2);
     for (let at = 2; at < args.length; at++) {
       if (!entry.value.delete(args[at] ?? "")) continue;
       count += 1;

@@ -124,6 +124,11 @@ export class Database {
     savepoint?.changer?.checkKept();
   }
 
+  /** For `KeptSizes.copiesTables`. `willChange` has to follow. */
+  willChangeTables(entry: KeyEntry, bytes: number, bytesMax: number): void {
+    this.#timeline.savepoint?.sizes.copiesTables(this.#keys, entry, bytes, bytesMax);
+  }
+
   /** The value of `entry` has become that of `to` in `target`. To be called before `entry` is removed. */
   moved(entry: KeyEntry, target: Database, to: KeyEntry): void {
     this.#timeline.savepoint?.sizes.moved(this.#keys, entry, target.#keys, to);

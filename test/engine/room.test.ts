@@ -56,7 +56,7 @@ test("what an operation has created and deleted is free at once, and what was th
   replica.entry(null, ["SET", "a", "a".repeat(4 * megabyte)], ["SET", "b", "b".repeat(4 * megabyte)]);
   const rounds = Array.from({ length: 30 }, () => ["BITOP AND tmp a b", "DEL tmp"]).flat();
   expect(replica.one(free(14), exec(...rounds))).not.toContain("(error)");
-  expect(replica.one(free(9), exec("DEL a", "COPY b c", "DEL b", "COPY c d"))).toMatch(aborted);
+  expect(replica.one(free(8), exec("DEL a", "COPY b c", "DEL b", "COPY c d"))).toMatch(aborted);
   expect(replica.entry(null, "EXISTS a b", "EXISTS c d")).toEqual(["(integer) 2", "(integer) 0"]);
 });
 
@@ -162,3 +162,19 @@ test.each(large)(
     }
   },
 );
+
+test("a batch of removals is not charged more than the tables that it can change", () => {
+  const replica = new Replica();
+  replica.script(null, repeated(50_000, "'sadd', 'set', string.rep('x', 400) .. at"));
+  expect(replica.script(free(8), repeated(1000, "'spop', 'set'"))).toStartWith(needs);
+  expect(replica.script(free(13), repeated(1000, "'spop', 'set'"))).toBe("(integer) 1");
+});
+
+test("a script may replace all small keys in a fifth more than their size", () => {
+  const replica = new Replica();
+  const set = "'set', 'key:' .. at, string.rep('x', 100)";
+  replica.script(null, repeated(50_000, set));
+  const allowance = free((1.2 * replica.keyspace.dataBytes) / megabyte);
+  for (const calls of [set, `'del', 'key:' .. at) redis.call(${set}`])
+    expect(replica.script(allowance, repeated(50_000, calls))).toBe("(integer) 1");
+});

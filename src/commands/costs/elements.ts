@@ -7,6 +7,9 @@ import { HashValue } from "../../values/hash/hash-value.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
 import { bytesOfArguments, plainWith, type ReplySize, type Work } from "../../engine/limits/work.ts";
 import { movedByte, scannedByte } from "../../base/step-costs.ts";
+import { tableElementBytes, treeElementBytes } from "../../values/collections/data-size.ts";
+import type { DataContext } from "../../engine/context.ts";
+import type { TypedEntry } from "../typed-entry.ts";
 import { isPacked, packedSearchSteps } from "../../values/collections/costs.ts";
 import { orderSteps, treeSteps } from "../../values/sorted-set/costs.ts";
 
@@ -22,8 +25,26 @@ const stepsPerFormattedValue = 15;
 
 /** What a removal changes: the element's text, its row and its place in the index, and those of the element that takes its row. */
 const removedPages = 4;
-/** For `Database.willChange`. */
-export const removedMemberBytes: number = removedPages * copiedPageBytes;
+/** A removal may move so many other texts out of sparse blocks (string-table.ts). */
+const movedTexts = 16;
+
+/** To be called before `count` elements are removed from a hash, set or sorted set. Throws as `Database.willChange`. */
+export function announceRemoval(
+  { db, keyspace }: DataContext,
+  entry: TypedEntry<Collection>,
+  count: number,
+): void {
+  if (keyspace.savepoint === null) return;
+  const { value } = entry;
+  const bytesMax = removedPages * copiedPageBytes;
+  if (value instanceof HashValue && value.deadlines !== null) return db.willChange(entry, count * bytesMax);
+  const { dataBytes, size } = value;
+  // Tables are at least half full as a rule.
+  const tablesBytes = 2 * size * (tableElementBytes + (value.type === "zset" ? treeElementBytes : 0));
+  db.willChangeTables(entry, count * (bytesMax - copiedPageBytes), tablesBytes);
+  const movedBytes = Math.min(bytesMax, (movedTexts * dataBytes) / Math.max(1, size));
+  db.willChange(entry, count * Math.max(copiedPageBytes, movedBytes));
+}
 
 /** Every `stride` arguments after the key name an element. */
 function searches(stride: number, terms: Partial<Work> = {}): Work {
@@ -83,8 +104,9 @@ export const readsAndChangesFields = plainWith({
   multiplies: true,
 });
 
-/** ZREM. */
-export const removesMembers = plainWith({ ...changesElements, perArgumentByte: orderedByte });
+/** HDEL and SREM; ZREM. They call `announceRemoval`. */
+export const removesElements = plainWith({ ...changesElements, copiedPages: 0 });
+export const removesMembers = plainWith({ ...removesElements, perArgumentByte: orderedByte });
 
 /** SADD; HSET and its variants; ZADD and ZINCRBY; GEOADD. */
 export const addsMembers = insertions(1);
@@ -110,6 +132,7 @@ export const movesMember = plainWith({
 /** Elements at random. A listpack is walked up to each of a few, or once for many. */
 export const picksElements = plainWith({
   perReplyValue: 35,
+  copiedPages: 0,
   before(call) {
     const value = call.collectionAt(1);
     if (value !== undefined && isPacked(value)) call.saved = value.size;
@@ -127,7 +150,12 @@ export const findsRange = plainWith({
 });
 
 /** As {@link findsRange}, for ranks that arguments give. */
-export const popsMembers = plainWith({ perCall: 100, perReplyValue: 25, perReplyByte: scannedByte });
+export const popsMembers = plainWith({
+  perCall: 100,
+  perReplyValue: 25,
+  perReplyByte: scannedByte,
+  copiedPages: 0,
+});
 
 /** ZREMRANGEBYSCORE, ZREMRANGEBYRANK and ZREMRANGEBYLEX. */
 export const removesRange = plainWith({ ...findsRange, perCounted: 20 });

@@ -8,7 +8,7 @@ import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { countsElements, deleteElements } from "../elements.ts";
 import { findCollection, keepCollection, readCollection, valueOrNew } from "../typed-entry.ts";
-import { changesElements, findsElements, setsFields } from "../costs/elements.ts";
+import { removesElements, findsElements, setsFields } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { commandFamily } from "../family.ts";
 
@@ -113,7 +113,7 @@ const hdel = dataCommand({
   complexity: "O(N) with N fields to delete",
   flags: ["write", "fast"],
   effects: "as-called",
-  work: changesElements,
+  work: removesElements,
   keys: ["RW delete"],
   syntax: "key field...",
   ...onBytes((context, args) => deleteElements(context, args, HashValue)),

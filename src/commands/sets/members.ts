@@ -12,7 +12,7 @@ import {
   type TypedEntry,
   valueOrNew,
 } from "../typed-entry.ts";
-import { addsMembers, changesElements, findsElements, movesMember } from "../costs/elements.ts";
+import { addsMembers, removesElements, findsElements, movesMember } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { answerWith, type Conditional, runInstead } from "../../engine/slots/conditions.ts";
@@ -56,7 +56,7 @@ const srem = dataCommand({
   complexity: "O(N) with N members to remove",
   flags: ["write", "fast"],
   effects: "as-called",
-  work: changesElements,
+  work: removesElements,
   keys: ["RW delete"],
   syntax: "key member...",
   ...onBytes((context, args) => deleteElements(context, args, SetValue)),

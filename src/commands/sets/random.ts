@@ -1,6 +1,6 @@
 // Members of a set drawn at random: SPOP takes them out, SRANDMEMBER leaves them in.
 
-import { removedMemberBytes } from "../costs/elements.ts";
+import { announceRemoval } from "../costs/elements.ts";
 import { chargeElements, mustChargeRemoved } from "../../engine/limits/reply-charge.ts";
 import { lacksFirstKey } from "../../engine/slots/pops.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
@@ -40,7 +40,7 @@ const spop = dataCommand({
     if (entry === undefined) return reply.nil();
     const { value } = entry;
     const position = value.positionAt(random.below(value.size));
-    db.willChange(entry, removedMemberBytes);
+    announceRemoval(context, entry, 1);
     if (mustChargeRemoved(context, value))
       chargeElements(context, (output) => value.writeMember(position, output));
     value.writeMember(position, reply);
@@ -100,7 +100,7 @@ function popSome(context: DataContext, entry: TypedEntry<SetValue>, count: numbe
   const { reply, db, random } = context;
   const { value } = entry;
   const positions = distinctPicks(value, count, random);
-  db.willChange(entry, count * removedMemberBytes);
+  announceRemoval(context, entry, count);
   if (mustChargeRemoved(context, value))
     chargeElements(context, (output) => positions.forEach((at) => value.writeMember(at, output)));
   reply.set(count);

@@ -1,7 +1,7 @@
 // Members taken from either end of a sorted set: ZPOPMIN, ZPOPMAX, ZMPOP.
 
 import { encodedBytes } from "../../engine/limits/counting-reply.ts";
-import { removedMemberBytes } from "../costs/elements.ts";
+import { announceRemoval } from "../costs/elements.ts";
 import { chargeElements, mustChargeRemoved } from "../../engine/limits/reply-charge.ts";
 import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
@@ -113,7 +113,7 @@ export function announcePop(
 ): void {
   const set = entry.value;
   const taken = Math.min(count, set.size);
-  context.db.willChange(entry, taken * removedMemberBytes);
+  announceRemoval(context, entry, taken);
   if (taken === 0 || !mustChargeRemoved(context, set)) return;
   chargeElements(
     context,

@@ -1,6 +1,6 @@
 // Ranges of members taken out of a sorted set: ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
 
-import { removedMemberBytes } from "../costs/elements.ts";
+import { announceRemoval } from "../costs/elements.ts";
 import type { Arguments } from "../../base/argument-views.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { type Command, onBytes } from "../../engine/command.ts";
@@ -53,7 +53,7 @@ function removeRange(context: DataContext, args: Arguments, by: RangeOrder): voi
   if (entry === undefined) return reply.integer(0);
   const { from, to } = ranksOf(entry.value, range);
   if (from < to) {
-    context.db.willChange(entry, (to - from) * removedMemberBytes);
+    announceRemoval(context, entry, to - from);
     entry.value.deleteRange(from, to);
     context.db.changed(entry);
     // By rank: a range by name in a set of unequal scores depends on the encoding.

@@ -10,6 +10,7 @@ import type { GivenArguments } from "../../base/argument-views.ts";
 import { BudgetError, type CommandMemory } from "../../base/budget.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { keptFactor } from "../../keyspace/savepoint/kept-sizes.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { workErrorFor } from "../../resp/work-errors.ts";
 import type { Call } from "../call.ts";
@@ -227,7 +228,7 @@ export class Room implements OperationRoom {
     const ownBytes = this.#temporaryBytes + temporaryBytes;
     const ownBytesMax = this.#temporaryBytesMax;
     if (ownBytes > ownBytesMax) return errorFor.needsMemory(ownBytes, ownBytesMax);
-    const takenBytes = this.#takenBytes + this.#grownBytes * memoryFactor + dataBytes;
+    const takenBytes = this.#heldBytes + this.#grownBytes * memoryFactor + dataBytes;
     const allBytes = takenBytes + ownBytes + this.scriptBytes;
     if (allBytes > this.peakBytes) this.peakBytes = allBytes;
     // Small writes can also use the memory that deletions have freed within the process.
@@ -289,6 +290,12 @@ export class Room implements OperationRoom {
     return Math.max(0, Math.min(this.#takenBytes, this.#addedBytes * memoryFactor));
   }
 
+  /** `#takenBytes`, where the part that only replaces retained data counts as a copy of those would. */
+  get #heldBytes(): number {
+    const netBytes = this.#netBytes;
+    return netBytes + (this.#takenBytes - netBytes) * (keptFactor / memoryFactor);
+  }
+
   /** What earlier operations and prepared cross-shard transactions have left. */
   get #workBytes(): number {
     const reservedBytes = this.#keyspace.shard?.transactions.memoryBytes ?? 0;
@@ -297,7 +304,7 @@ export class Room implements OperationRoom {
 
   get #temporaryBytesMax(): number {
     const minBytes = Math.max(leastBytes, workBytesMin - this.#earlierReplyBytes * earlierReplyShare);
-    return Math.max(minBytes, this.#workBytes - this.#takenBytes - this.scriptBytes);
+    return Math.max(minBytes, this.#workBytes - this.#heldBytes - this.scriptBytes);
   }
 
   get #temporaryBytes(): number {

@@ -15,6 +15,10 @@ const smallBytesMax = 8 * copiedPageBytes;
 const firstCopyBytes = 4 * copiedPageBytes;
 /** The place of a key in the list of old keys. */
 const listedBytes = 40;
+/** Of a key's counted size, so much is its row and its place in the table, which a savepoint does not keep. */
+const unkeptBytes = 56;
+/** The memory for a byte of a large value that is copied, or of any data that take the place of retained ones. */
+export const keptFactor = 1.125;
 
 /** A large value that was there before, and whose old state is kept. */
 interface LargeValue {
@@ -23,6 +27,8 @@ interface LargeValue {
   sizeBytes: number;
   copiedBytes: number;
   retainedBytes: number;
+  /** What `copiesTables` has counted. */
+  tableBytes: number;
 }
 
 /** One for each savepoint. */
@@ -40,10 +46,10 @@ export class KeptSizes {
   add(keys: KeyStore, entry: KeyEntry, isRemoved: boolean): void {
     const oldBytes = sizeOf(entry);
     this.keyBytes += listedBytes;
-    if (isRemoved) this.retainedBytes += oldBytes;
-    else if (oldBytes <= smallBytesMax) this.copiedBytes += oldBytes;
+    if (isRemoved) this.retainedBytes += oldBytes - unkeptBytes;
+    else if (oldBytes <= smallBytesMax) this.copiedBytes += oldBytes - unkeptBytes;
     else {
-      const value = { oldBytes, sizeBytes: oldBytes, copiedBytes: 0, retainedBytes: 0 };
+      const value = { oldBytes, sizeBytes: oldBytes, copiedBytes: 0, retainedBytes: 0, tableBytes: 0 };
       this.#valuesIn(keys).set(entry.sequence, value);
       this.#update(value, firstCopyBytes, 0);
     }
@@ -58,6 +64,15 @@ export class KeptSizes {
   copies(keys: KeyStore, entry: KeyEntry, bytes: number): void {
     const value = this.#find(keys, entry);
     if (value !== undefined) this.#update(value, value.copiedBytes + bytes, value.retainedBytes);
+  }
+
+  /** As `copies`, for the pages of a collection's tables. All of those have `bytesMax` now. */
+  copiesTables(keys: KeyStore, entry: KeyEntry, bytes: number, bytesMax: number): void {
+    const value = this.#find(keys, entry);
+    if (value === undefined) return;
+    const addedBytes = Math.max(0, Math.min(bytes, bytesMax - value.tableBytes));
+    value.tableBytes += addedBytes;
+    this.#update(value, value.copiedBytes + addedBytes, value.retainedBytes);
   }
 
   /** The value has been changed in place. */
@@ -98,7 +113,7 @@ export class KeptSizes {
     const retained = Math.min(retainedBytes, value.oldBytes);
     const copied = Math.min(copiedBytes, value.oldBytes - retained);
     this.retainedBytes += retained - value.retainedBytes;
-    this.copiedBytes += copied - value.copiedBytes;
+    this.copiedBytes += (copied - value.copiedBytes) * keptFactor;
     value.retainedBytes = retained;
     value.copiedBytes = copied;
   }

@@ -112,7 +112,9 @@ export class Page<Data extends PageData = PageData> {
     if (this.holders > 1) announceCopy();
     if (this.holders === 1) return this;
     const { data } = this;
-    return this.#copyWith(data === null || typeof data === "string" ? data : (copyOfData(data, data.length) as Data));
+    return this.#copyWith(
+      data === null || typeof data === "string" ? data : (copyOfData(data, data.length) as Data),
+    );
   }
 
   /** As `own`, for a holder that changes only `count`. Without a pager, the data are copied only when one of the two pages is written to. */

@@ -102,7 +102,9 @@ test("records leave a forked block without a copy of it, and both sides keep the
   const buffersOf = ({ sharedParts }) => [...sharedParts[0].pages()].map((page) => page.read());
   const shared = new Set(buffersOf(fork));
   for (const address of addresses.filter((_, at) => at % 3 === 0)) texts.release(address);
-  const moved = addresses.map((address, at) => (at % 3 === 2 ? texts.setValue(address, "new".repeat(30)) : address));
+  const moved = addresses.map((address, at) =>
+    at % 3 === 2 ? texts.setValue(address, "new".repeat(30)) : address,
+  );
   expect(buffersOf(texts).filter((buffer) => shared.has(buffer)).length).toBeGreaterThan(shared.size - 3);
 
   const other = addresses.map((address) => fork.setValue(address, "own".repeat(30)));

@@ -357,8 +357,10 @@ export class TextBlocks {
   #free(address: number, bytes: number): void {
     const number = address >>> placeBits;
     const room = roomFor(bytes, shiftOf(number));
-    const { count, length } = this.#blocks.pageAt(number);
+    const { count, length, sharesData } = this.#blocks.pageAt(number);
     this.#liveBytes -= room;
+    // It is not free while the fork exists. So the memory is checked as often as for copies.
+    if (sharesData) recordGarbage(room);
     if (count > room) return void (this.#blocks.ownCount(number).count -= room);
     this.#usedBytes -= length;
     if (number !== this.#open) return this.#numbers.delete(number);

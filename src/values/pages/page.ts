@@ -119,7 +119,8 @@ export class Page<Data extends PageData = PageData> {
 
   /** As `own`, for a holder that changes only `count`. Without a pager, the data are copied only when one of the two pages is written to. */
   ownCount(): Page<Data> {
-    if (this.holders > 1) announceCopy();
+    // What leaves a shared page stays in memory for the fork, and may be stored again elsewhere.
+    if (this.holders > 1 || this.sharesData) announceCopy();
     if (this.holders === 1 || this.pager !== null) return this.own();
     const copy = this.#copyWith(this.data);
     (copy.#dataUsers = this.#dataUsers ??= { count: 1 }).count++;

@@ -204,13 +204,26 @@ export class Blocks {
 
   /** Gives what is at `reference` another place, which is returned, and frees this one. */
   move(reference: number): number {
-    const bytes = this.bytesAt(reference);
-    const moved = this.allocate(bytes);
-    const from = (reference & placeMask) * unitBytes;
-    const to = (moved & placeMask) * unitBytes;
-    this.bytes[reference >>> placeBits]!.copy(this.bytes[moved >>> placeBits]!, to, from, from + bytes);
+    const moved = this.#copy(reference);
     this.free(reference);
     return moved;
+  }
+
+  /** Another place of the same size with the same contents; 0 if blocks are scarce, or one would have to grow. So all views stay good. */
+  duplicate(reference: number): number {
+    const { open, units } = this.#blocks[reference >>> placeBits]!.size;
+    const block = open.at(-1);
+    const mustGrow = block !== undefined && block.free < 0 && block.fresh + units > block.end;
+    return mustGrow || this.isScarce ? 0 : this.#copy(reference);
+  }
+
+  #copy(reference: number): number {
+    const bytes = this.bytesAt(reference);
+    const copy = this.allocate(bytes);
+    const from = (reference & placeMask) * unitBytes;
+    const to = (copy & placeMask) * unitBytes;
+    this.bytes[reference >>> placeBits]!.copy(this.bytes[copy >>> placeBits]!, to, from, from + bytes);
+    return copy;
   }
 
   /** How many bytes the place of `reference` has. */

@@ -6,6 +6,7 @@
 // list: a string as it is, a collection by a fork. With a tier whose memory is used up, values go to disk instead.
 
 import { ByteRange } from "../../base/byte-range.ts";
+import { recordGarbage } from "../../base/command-garbage.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
 import { collectSpares } from "../../values/pages/spare-data.ts";
 import { forkOf, pagedBytesOf, type Value } from "../../values/value.ts";
@@ -24,6 +25,13 @@ const itemBytes = 32;
 const heldFlag = 1 << 30;
 /** So many bytes of values stay in memory whatever the budget of a tier is. */
 const hotBytesMin = 1024 * 1024;
+/**
+ * A longer list has its copies among the records. A record that changes its size leaves a free place there, which the next copy takes.
+ * Otherwise such a key would take its memory three times.
+ */
+const copyingChunksMax = 32;
+/** The objects that restoring a key makes, beside its name and value. */
+const restoreGarbageBytes = 256;
 /** A loop copies so many words sooner than `Buffer.copy` does. */
 const loopWordsMax = 24;
 
@@ -77,20 +85,22 @@ export class OldKeys {
     // Opening a packed collection may have changed the record.
     const record = rows.recordOf(row);
     const keepsRecord = isRemoved && stored === null;
-    const wordCount = keepsRecord ? 0 : (lengthOfRecord(head) + 3) >>> 2;
+    const isLong = this.#chunks.length > copyingChunksMax;
+    const kept = keepsRecord ? record : isLong ? records.blocks.duplicate(record) : 0;
+    const wordCount = kept !== 0 ? 0 : (lengthOfRecord(head) + 3) >>> 2;
     const chunk = this.#chunkFor(itemBytes + 4 * wordCount);
     const at = chunk.length;
     chunk.doubles[at >>> 3] = rows.versionOf(row);
     chunk.doubles[(at >>> 3) + 1] = rows.sequenceOf(row);
     chunk.doubles[(at >>> 3) + 2] = keys.hasExpiry(row) ? keys.deadlines.deadlineOf(row) : 0;
     chunk.words[(at >>> 2) + 6] = this.#numberOf(keys) | (held === null ? 0 : heldFlag);
-    chunk.words[(at >>> 2) + 7] = keepsRecord ? record : 0;
+    chunk.words[(at >>> 2) + 7] = kept;
     if (keepsRecord) records.keptRow = row;
-    else copyRecord(keys, record, chunk, wordCount);
+    else if (kept === 0) copyRecord(keys, record, chunk, wordCount);
     chunk.length = (at + itemBytes + 4 * wordCount + 7) & ~7;
     if (held !== null) this.#held.push(held);
     if (hasLongName(head)) this.#longNames.push(entry.key);
-    this.#needsFreeing ||= keepsRecord || held !== null;
+    this.#needsFreeing ||= kept !== 0 || held !== null;
   }
 
   /** Puts each key in the place of what has its name now. A key that was removed gets `accessedMs`. `clear` has to follow. */
@@ -110,6 +120,7 @@ export class OldKeys {
       keys.records.setRaw(row, (head & rawFlag) !== 0);
       const expireAtMs = chunk.doubles[(at >>> 3) + 2]!;
       if (expireAtMs !== 0) keys.deadlines.push(row, expireAtMs);
+      recordGarbage(restoreGarbageBytes + lengthOfRecord(head));
       // At once, or the keys would take their memory twice.
       this.#free(item);
     });

@@ -7,6 +7,7 @@
 // Unused memory is freed by `defragment`, which is to be called repeatedly between commands: it moves records and rows.
 // Only `HashExpiries` may keep the number of a row across that call.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import type { Forkable } from "../../values/pages/forkable.ts";
 import { announceCopy } from "../../values/pages/before-copy.ts";
 import { ByteRange, type ByteString } from "../../base/byte-range.ts";
@@ -32,6 +33,7 @@ const ttlSamplesMax = 1000;
 const discardedAtOnce = 16;
 const releasedRowsAtOnce = 4000;
 const removedAtOnce = 64;
+const garbageBytesPerRemoval = 256;
 
 export class KeyStore {
   readonly records: KeyRecords;
@@ -138,6 +140,7 @@ export class KeyStore {
       const newest = this.order.descendingFrom(Number.MAX_SAFE_INTEGER).take(removedAtOnce).toArray();
       const created = newest.filter((row) => this.rows.sequenceOf(row) > lastSequence);
       for (const row of created) this.remove(row);
+      recordGarbage(created.length * garbageBytesPerRemoval);
       if (created.length < removedAtOnce) return;
     }
   }

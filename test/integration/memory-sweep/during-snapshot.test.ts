@@ -1,6 +1,7 @@
 // Writes to all the data of full nodes while these write a snapshot, for which they would have to keep the old values.
 
 import { expect } from "bun:test";
+import { range } from "../../commands/growth/stored.ts";
 import { longest } from "../../support/long-tests.ts";
 import { canLimitMemory } from "../../support/memory-cgroup.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -8,10 +9,19 @@ import { until } from "../../support/until.ts";
 import { FilledCluster } from "./filled-cluster.ts";
 import { RestorableCluster } from "./restorable-cluster.ts";
 
-const overwrite = "for at = 0, ARGV[1] - 1 do redis.call('SETRANGE', 'key', at * 4000, 'y') end return 1";
+const overwrite =
+  "for at = ARGV[1], ARGV[1] + 499 do redis.call('SETRANGE', 'key', at * 4000, 'y') end return 1";
 const writes = {
-  set: (size) => ["SPOP", "key", Math.floor(size / 3)],
-  string: (size) => ["EVAL", `redis.call('DEL', 'none') ${overwrite}`, "0", Math.floor(size * 0.03)],
+  // The members that stay move to new pages once half are gone.
+  set: (size) => [["SPOP", "key", `${Math.floor(0.6 * size)}`]],
+  // One script would be refused, because its savepoint keeps the old pages too.
+  string: (size) =>
+    range(Math.floor((size * 0.03) / 500), (at) => [
+      "EVAL",
+      `redis.call('DEL', 'none') ${overwrite}`,
+      "0",
+      `${500 * at}`,
+    ]),
 };
 
 for (const kind of canLimitMemory() ? Object.keys(writes) : [])
@@ -23,7 +33,7 @@ for (const kind of canLimitMemory() ? Object.keys(writes) : [])
     await filled.fill(1);
     await filled.save();
     await filled.restore();
-    const replies = await filled.send([["DEL", "other"], ["BGSAVE"], writes[kind](filled.size).map(String)]);
+    const replies = await filled.send([["DEL", "other"], ["BGSAVE"], ...writes[kind](filled.size)]);
     expect(cluster.lost).toEqual([]);
     expect(replies.filter((reply) => reply.kind === "error")).toEqual([]);
     await until("the warning", () => node.log.includes("there is no memory for the old values"));

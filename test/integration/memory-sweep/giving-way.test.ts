@@ -28,9 +28,9 @@ async function smallNode(place) {
   return { site, node, client, whileAlive };
 }
 
-/** Fills the hash with 120 MB, and returns the HDEL of one field in each of its pages. */
+/** Fills the hash with 130 MB, and returns the HDEL of one field in each of its pages. Shorter values would leave without a copy. */
 async function fillHash(client, key) {
-  const value = "v".repeat(1000);
+  const value = "v".repeat(1100);
   for (let from = 0; from < 120_000; from += 200)
     expect(await client.ask("HSET", key, ...range(200, (at) => [`f${from + at}`, value]).flat())).toBe(200);
   return ["HDEL", key, ...range(30_000, (at) => `f${4 * at}`)];
@@ -81,7 +81,7 @@ define("a slot migration gives way to a write to all of the key that it sends", 
   const isFreed = async () => (await node.ask("CLUSTER", "COUNTKEYSINSLOT", slot)) === 0;
   await whileAlive(until("the source has freed the key", isFreed));
   expect(await target.ask("HLEN", "key")).toBe(90_000);
-  expect(await target.ask("HMGET", "key", "f4", "f119999")).toEqual([null, "v".repeat(1000)]);
+  expect(await target.ask("HMGET", "key", "f4", "f119999")).toEqual([null, "v".repeat(1100)]);
 });
 
 const documents = {

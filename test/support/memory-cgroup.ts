@@ -83,6 +83,12 @@ export class MemoryCgroup {
     if ((await this.#occupant.stdout.getReader().read()).done) throw new Error("cannot occupy the memory");
   }
 
+  /** Frees what the last `occupy` has taken. */
+  async release() {
+    this.#occupant.stdin.end();
+    await this.#occupant.exited;
+  }
+
   /** The path of a script that runs `executable` in this cgroup. */
   scriptFor(executable) {
     const script = join(this.#folder, `${this.#name}.sh`);

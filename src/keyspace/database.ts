@@ -116,17 +116,12 @@ export class Database {
 
   /**
    * To be called before a change that may copy so many bytes of a value's pages, if `Work.copiedPages` does not cover them. Throws BudgetError
-   * if a savepoint has no memory for that.
+   * if a savepoint has no memory for that. `tables` is as for `KeptSizes.copies`.
    */
-  willChange(entry: KeyEntry, bytes: number): void {
+  willChange(entry: KeyEntry, bytes: number, tables?: { bytes: number; bytesMax: number }): void {
     const { savepoint } = this.#timeline;
-    savepoint?.sizes.copies(this.#keys, entry, bytes);
+    savepoint?.sizes.copies(this.#keys, entry, bytes, tables);
     savepoint?.changer?.checkKept();
-  }
-
-  /** For `KeptSizes.copiesTables`. `willChange` has to follow. */
-  willChangeTables(entry: KeyEntry, bytes: number, bytesMax: number): void {
-    this.#timeline.savepoint?.sizes.copiesTables(this.#keys, entry, bytes, bytesMax);
   }
 
   /** The value of `entry` has become that of `to` in `target`. To be called before `entry` is removed. */

@@ -41,9 +41,9 @@ export function announceRemoval(
   const { dataBytes, size } = value;
   // Tables are at least half full as a rule.
   const tablesBytes = 2 * size * (tableElementBytes + (value.type === "zset" ? treeElementBytes : 0));
-  db.willChangeTables(entry, count * (bytesMax - copiedPageBytes), tablesBytes);
+  const tables = { bytes: count * (bytesMax - copiedPageBytes), bytesMax: tablesBytes };
   const movedBytes = Math.min(bytesMax, (movedTexts * dataBytes) / Math.max(1, size));
-  db.willChange(entry, count * Math.max(copiedPageBytes, movedBytes));
+  db.willChange(entry, count * Math.max(copiedPageBytes, movedBytes), tables);
 }
 
 /** Every `stride` arguments after the key name an element. */

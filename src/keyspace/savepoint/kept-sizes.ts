@@ -27,7 +27,7 @@ interface LargeValue {
   sizeBytes: number;
   copiedBytes: number;
   retainedBytes: number;
-  /** What `copiesTables` has counted. */
+  /** What `copies` has counted for its tables. */
   tableBytes: number;
 }
 
@@ -60,19 +60,14 @@ export class KeptSizes {
     return this.#large !== null && this.#find(keys, entry) !== undefined;
   }
 
-  /** A change of the value is about to copy up to `bytes`. */
-  copies(keys: KeyStore, entry: KeyEntry, bytes: number): void {
-    const value = this.#find(keys, entry);
-    if (value !== undefined) this.#update(value, value.copiedBytes + bytes, value.retainedBytes);
-  }
-
-  /** As `copies`, for the pages of a collection's tables. All of those have `bytesMax` now. */
-  copiesTables(keys: KeyStore, entry: KeyEntry, bytes: number, bytesMax: number): void {
+  /** A change of the value is about to copy up to `bytes`, and so much of a collection's `tables`, which together have `bytesMax` now. */
+  copies(keys: KeyStore, entry: KeyEntry, bytes: number, tables?: { bytes: number; bytesMax: number }): void {
     const value = this.#find(keys, entry);
     if (value === undefined) return;
-    const addedBytes = Math.max(0, Math.min(bytes, bytesMax - value.tableBytes));
-    value.tableBytes += addedBytes;
-    this.#update(value, value.copiedBytes + addedBytes, value.retainedBytes);
+    const tableBytes =
+      tables === undefined ? 0 : Math.max(0, Math.min(tables.bytes, tables.bytesMax - value.tableBytes));
+    value.tableBytes += tableBytes;
+    this.#update(value, value.copiedBytes + bytes + tableBytes, value.retainedBytes);
   }
 
   /** The value has been changed in place. */

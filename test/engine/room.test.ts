@@ -179,11 +179,12 @@ test("a script may replace all small keys in a fifth more than their size", () =
     expect(replica.script(allowance, repeated(50_000, calls))).toBe("(integer) 1");
 });
 
+const setAll = (length) => repeated(20_000, `'set', 'key:' .. at, at .. string.rep('x', ${length})`);
+const countWith = (length) => `local count = 0 for at = 1, 20000 do
+    if redis.call('get', 'key:' .. at) == at .. string.rep('x', ${length}) then count = count + 1 end end return count`;
+
 test("a script that has given many small keys another size is rolled back, or stays", () => {
   const replica = new Replica();
-  const setAll = (length) => repeated(20_000, `'set', 'key:' .. at, at .. string.rep('x', ${length})`);
-  const countWith = (length) => `local count = 0 for at = 1, 20000 do
-    if redis.call('get', 'key:' .. at) == at .. string.rep('x', ${length}) then count = count + 1 end end return count`;
   replica.script(null, setAll(100));
   expect(replica.script(free(4), setAll(140))).toStartWith(needs);
   expect(replica.script(null, countWith(100))).toBe("(integer) 20000");

@@ -47,7 +47,7 @@ for (const kind of ballastKinds)
     for (let from = 0; from < jobCount; from += 500)
       await queue.addBulk(range(500, (at) => ({ name: "job", data: {}, opts: optionsAt(from + at) })));
     const ids = new Set(range(jobCount, idAt));
-    await site.fill({ kind });
+    await site.addBallast({ kind });
     await site.occupy(20);
 
     const completed = [];

@@ -77,10 +77,10 @@ class CountedSite {
     const { cluster, nodes } = this.#site;
     this.client = await this.gateway.connect();
     const check = await this.#whileRunning("the work", async () => {
-      const check = await body(this);
-      await check();
+      const checkData = await body(this);
+      await checkData();
       await cluster.caughtUp();
-      return check;
+      return checkData;
     });
     await Promise.all(nodes.map((node) => node.kill()));
     for (const node of nodes) node.launch();
@@ -115,7 +115,7 @@ class CountedSite {
   }
 
   /** Adds keys until the data have `dataMegabytes`, or only `leftMegabytes` are left for more. Without either, until SET is refused. */
-  async fill({ kind = "large strings", dataMegabytes = Infinity, leftMegabytes = -Infinity } = {}) {
+  async addBallast({ kind = "large strings", dataMegabytes = Infinity, leftMegabytes = -Infinity } = {}) {
     const { valueBytes, count } = ballasts[kind];
     const statement = `redis.call('SET', 'ballast:' .. at, pad(${valueBytes}))`;
     while ((await this.dataMegabytes()) < dataMegabytes && (await this.leftMegabytes()) > leftMegabytes) {
@@ -131,7 +131,7 @@ class CountedSite {
     );
   }
 
-  /** Deletes this share of the keys that `fill` has added. */
+  /** Deletes this share of the keys that `addBallast` has added. */
   async deleteBallast(share) {
     const count = Math.floor(share * this.#ballastCount);
     await this.store("redis.call('DEL', 'ballast:' .. at)", count);

@@ -100,8 +100,8 @@ counted("one script deletes a million keys on machines of the advised size", asy
 });
 
 const elementCount = 50_000;
-/** A removal from a hash, set or sorted set counts up to 40 kB, and full machines may have only 16 MB for a savepoint. */
-const batchSize = 500;
+/** A removal from a hash, set or sorted set counts up to 40 kB, and machines that were filled again may have only 9 MB for a savepoint. */
+const batchSize = 200;
 const numberOf = (text) => Number(/\d+$/.exec(text)[0]);
 const script = (text) => (client) => client.ask("EVAL", text, "0");
 const repeated =
@@ -125,8 +125,8 @@ const queues = {
     add: "redis.call('ZADD', 'zset', (at * 7919) % 10007, text(at, 900))",
     takes: [
       async (client) => {
-        const range = ["zset", "0", `${batchSize - 1}`];
-        const reply = await transact(client, ["ZRANGE", ...range], ["ZREMRANGEBYRANK", ...range]);
+        const ranks = ["zset", "0", `${batchSize - 1}`];
+        const reply = await transact(client, ["ZRANGE", ...ranks], ["ZREMRANGEBYRANK", ...ranks]);
         return Array.isArray(reply) ? reply[0] : reply;
       },
       popLoop("redis.call('ZPOPMIN', 'zset')[1]"),
@@ -156,7 +156,7 @@ for (const kind of ballastKinds)
       const { client } = site;
       for (const { add } of Object.values(queues)) await site.store(add, elementCount);
       for (const [key, { takes }] of Object.entries(queues)) {
-        await site.fill({ kind });
+        await site.addBallast({ kind });
         const taken = [];
         for (let batch = 0; taken.length < elementCount; batch++) {
           const reply = await takes[batch % takes.length](client);

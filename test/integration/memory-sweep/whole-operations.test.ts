@@ -12,7 +12,7 @@ for (const kind of ballastKinds) {
   counted(`transactions move members while another program takes memory, among ${kind}`, async (site) => {
     const count = 200_000;
     await site.store("redis.call('SADD', 'pending', text(at, 100))", count);
-    await site.fill({ kind, leftMegabytes: 50 });
+    await site.addBallast({ kind, leftMegabytes: 50 });
     const moved = [];
     const others = [];
     let [nextAt, refusedCount, isOver] = [0, 0, false];
@@ -49,7 +49,7 @@ for (const kind of ballastKinds) {
     const { client } = site;
     await client.ask("RPUSH", "jobs", ...range(jobCount, String));
     await site.store("redis.call('HSET', 'results', 'old' .. at, text(at, 1000))", oldCount);
-    await site.fill({ kind });
+    await site.addBallast({ kind });
     const worker =
       "local job = redis.call('LPOP', 'jobs') redis.call('HSET', 'results', job, ARGV[1]) return job";
     const done = [];
@@ -77,7 +77,7 @@ counted("a transaction stores a union and deletes its sources, or does neither",
     "redis.call('ZADD', 'a', at, 'a' .. text(at, 170)) redis.call('ZADD', 'b', at, 'b' .. text(at, 170))",
     count,
   );
-  await site.fill({ dataMegabytes: 319 });
+  await site.addBallast({ dataMegabytes: 319 });
   const merge = () => transact(client, ["ZUNIONSTORE", "all", "2", "a", "b"], ["DEL", "a", "b"]);
   const sizes = () => client.askAll(["a", "b", "all"].map((key) => ["ZCARD", key]));
   const reply = await merge();
@@ -115,7 +115,7 @@ counted("a large job that is popped arrives, and any other stays", async (site) 
     await site.store(`redis.call('LPUSH', '${key}', text(at, ${jobBytes}))`, jobCount, 1);
   const arrived = {};
   for (const [key, pop] of Object.entries(pops)) {
-    await site.fill();
+    await site.addBallast();
     // That leaves about 18 MB beyond the reserve.
     await site.occupy(25);
     await site.leftMegabytes();
@@ -159,7 +159,7 @@ counted("a script that pops a job and then exceeds its steps is rolled back", as
 counted("a transaction frees the temporary bitmaps that it deletes", async (site) => {
   const { client } = site;
   await site.store(`redis.call('SET', 'bits' .. at, string.rep('\\255', ${8 * megabyte}))`, 2, 1);
-  await site.fill({ dataMegabytes: 185 });
+  await site.addBallast({ dataMegabytes: 185 });
   const round = [
     ["BITOP", "AND", "tmp", "bits0", "bits1"],
     ["BITCOUNT", "tmp"],
@@ -208,7 +208,7 @@ counted("one write to all of a value needs no memory for its COPY", async (site)
     await site.store(add, count);
     expect(await client.ask("COPY", key, `${key}:copy`)).toBe(1);
   }
-  await site.fill({ leftMegabytes: 10 });
+  await site.addBallast({ leftMegabytes: 10 });
   for (const [key, { write }] of Object.entries(copied))
     expect(await client.ask(...write(key))).not.toSatisfy(isRefusal);
   return async () => {
@@ -227,7 +227,7 @@ counted("a change feed on other keys does not make a union count more", async (s
   const count = 250_000;
   expect(await client.ask("CHANGEFEED", "CREATE", "changes", "MATCH", "user:*", "VALUES")).toBe("OK");
   await site.store("redis.call('ZADD', 'scores', at, text(at, 170))", count);
-  await site.fill({ dataMegabytes: 200 });
+  await site.addBallast({ dataMegabytes: 200 });
   expect(await client.ask("ZUNIONSTORE", "top", "1", "scores")).toBe(count);
   await client.ask("DEL", "top");
   const reply = await transact(client, ["ZUNIONSTORE", "top", "1", "scores"], ["SET", "user:1", "Ada"]);

@@ -95,11 +95,12 @@ test.each([2 ** 20, 3])("what is dead is given back, whatever is replaced and re
   expect(pages.map(({ length }) => length)).toEqual([0]);
 });
 
+const buffersOf = ({ sharedParts }) => [...sharedParts[0].pages()].map((page) => page.read());
+
 test("records leave a forked block without a copy of it, and both sides keep their texts", () => {
   const texts = new TextBlocks(true);
   const addresses = Array.from({ length: 2000 }, (_, at) => texts.add(`f${at}`, "old".repeat(30)));
   const fork = texts.fork();
-  const buffersOf = ({ sharedParts }) => [...sharedParts[0].pages()].map((page) => page.read());
   const shared = new Set(buffersOf(fork));
   for (const address of addresses.filter((_, at) => at % 3 === 0)) texts.release(address);
   const moved = addresses.map((address, at) =>

@@ -333,7 +333,7 @@ export class Execution implements DataContext {
     const outerIsScript = this.#isScript;
     const outerIsOfScript = this.#isOfScript;
     const { errorCount } = reply;
-    this.keyspace.openCollections.freeDropped();
+    this.keyspace.openCollections.beginInnerCommand();
     this.keyspace.tier?.makeRoom();
     this.#select(dbIndex, reply);
     this.keyspace.observer?.commandBegins(command, null);

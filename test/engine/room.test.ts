@@ -1,7 +1,7 @@
 // The room of an operation, as every replica applies it. refusals/ makes each single charge fail.
 
 import { pagesOf } from "../../src/values/pages/forkable.ts";
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { transactionArgs } from "../../src/engine/transactions/codec.ts";
 import { errors } from "../../src/resp/errors.ts";
 import { pageGrowth } from "../../src/values/pages/page.ts";
@@ -190,4 +190,29 @@ test("a script that has given many small keys another size is rolled back, or st
   expect(replica.script(null, countWith(100))).toBe("(integer) 20000");
   expect(replica.script(free(6), setAll(140))).toBe("(integer) 1");
   expect(replica.script(null, countWith(140))).toBe("(integer) 20000");
+});
+
+test("a key that is found and left unchanged counts more than one that is renamed", () => {
+  const replica = new Replica();
+  replica.script(null, repeated(10_000, "'set', 'key:' .. at, string.rep('x', 100)"));
+  const allowance = { dataBytes: 0, workBytes: 2.6 * megabyte };
+  expect(replica.script(allowance, repeated(10_000, "'persist', 'key:' .. at"))).toStartWith(needs);
+  expect(replica.script(allowance, repeated(10_000, "'rename', 'key:' .. at, 'new:' .. at"))).toBe(
+    "(integer) 1",
+  );
+});
+
+test("a long script packs the small collections that it has changed, and can still be rolled back", () => {
+  const replica = new Replica();
+  const setAll = (value) => repeated(5000, `'hset', 'key:' .. at % 3000, 'f' .. at, '${value}'`);
+  replica.script(null, setAll("old"));
+  const packs = spyOn(replica.keyspace.openCollections, "close");
+  const refused = setAll("new").replace("return 1", "redis.call('set', 'large', string.rep('x', 4e6))");
+  expect(replica.script(free(3), refused)).toStartWith("(error) OOM ");
+  expect(packs.mock.calls.length).toBeGreaterThan(3);
+  const count = `local count = 0 for at = 1, 5000 do
+    if redis.call('hget', 'key:' .. at % 3000, 'f' .. at) == ARGV[1] then count = count + 1 end end return count`;
+  expect(replica.script(null, count, "old")).toBe("(integer) 5000");
+  expect(replica.script(free(3), setAll("new"))).toBe("(integer) 1");
+  expect(replica.script(null, count, "new")).toBe("(integer) 5000");
 });

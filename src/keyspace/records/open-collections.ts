@@ -13,6 +13,8 @@ import type { Value } from "../../values/value.ts";
 
 /** Enough for the scripts of job queues; each lookup of a collection searches the slots in use. */
 const slotCount = 16;
+/** A long script or transaction packs its collections after so many commands. */
+const unpackedCommandsMax = 1024;
 
 /** The records of one database. */
 export interface CollectionStore {
@@ -82,6 +84,8 @@ export class OpenCollections {
   #depth = 0;
   #mayHaveChanged = false;
   readonly #withObjects: CollectionStore[] = [];
+  /** The inner commands since a store began to hold objects. */
+  #unpackedCommands = 0;
   #dropped: Forkable[] = [];
 
   /** How many collections are open. */
@@ -110,7 +114,7 @@ export class OpenCollections {
 
   close(): void {
     for (let at = 0; at < this.#usedCount; at++) this.#slots[at]!.close(this.#mayHaveChanged);
-    this.#usedCount = 0;
+    this.#usedCount = this.#unpackedCommands = 0;
     while (this.#withObjects.length > 0) this.#withObjects.pop()!.packObjects();
     this.freeDropped();
   }
@@ -126,6 +130,13 @@ export class OpenCollections {
     if (--value.holders > 0) return;
     this.#dropped.push(value);
     this.#slotOf(value)?.giveUpObject();
+  }
+
+  /** To be called before each command within another. A small collection takes several times its counted size until it is packed. */
+  beginInnerCommand(): void {
+    if (this.#withObjects.length === 0 || ++this.#unpackedCommands < unpackedCommandsMax)
+      return this.freeDropped();
+    this.close();
   }
 
   /** To be called between commands, which may be those of a script. */

@@ -34,6 +34,8 @@ interface SavedStore {
 /** What a deferred action takes beside the texts that it holds, and what a deferred removal takes. */
 export const deferredBytes = 128;
 const removalBytes = 24;
+/** A member of `SavedStore.unchanged`, while that set grows. */
+const unchangedBytes = 64;
 
 /** From `Keyspace.beginSavepoint`; it ends with `release` or `rollBack`. All take time by what has changed. */
 export class Savepoint {
@@ -74,12 +76,17 @@ export class Savepoint {
 
   /** To be called before anything about `entry` changes but its time of access. With `isRemoved`, the key is deleted next. */
   keep(keys: KeyStore, lastSequence: number, entry: KeyEntry, isRemoved: boolean): void {
+    // The row of a removed key no longer tells whether that has changed.
+    if (isRemoved && entry.sequence === this.#lastSequence && this.#lastStore?.keys === keys)
+      return void (this.#lastStore = null);
     if (entry.version > this.#revision) return;
     const store = this.#storeOf(keys, lastSequence);
     if (this.#isKept(store, entry)) return;
     const last = this.#lastStore;
-    if (last !== null && last.keys.rows.versionOf(this.#lastRow) <= this.#revision)
+    if (last !== null && last.keys.rows.versionOf(this.#lastRow) <= this.#revision) {
       (last.unchanged ??= new Set()).add(this.#lastSequence);
+      this.heldBytes += unchangedBytes;
+    }
     this.#lastStore = isRemoved ? null : store;
     this.#lastRow = entry.row;
     this.#lastSequence = entry.sequence;

@@ -50,6 +50,9 @@ const freedKeysPerCommandMax = 2;
 /** Records and rows that change their place between two entries, and whenever there is time. */
 const defragmentedPerEntryMax = 500;
 const defragmentedAtOnceMax = 2000;
+/** After an entry with more changes under savepoints, so many places are looked at for each. */
+const fragmentingChangesMin = 50_000;
+const placesPerChange = 4;
 
 let newTier: ((keyspace: Keyspace) => Tier) | null = null;
 
@@ -368,6 +371,8 @@ export class Keyspace {
   packCollections(): void {
     this.openCollections.close();
     this.tier?.makeRoom();
+    if (this.#timeline.savedChangeCount > fragmentingChangesMin) this.#defragmentAfterSavepoints();
+    this.#timeline.savedChangeCount = 0;
     // Looking at each database after every entry would take longer than many a command.
     if (!someBlocksAreScarce()) return;
     let isFull = false;
@@ -378,6 +383,17 @@ export class Keyspace {
       if (database.isFull) isFull = true;
     }
     this.#mayBeFull = isFull;
+  }
+
+  /**
+   * The leader may have measured for the next entry after its background work had returned the places that a large savepoint left free. A
+   * replay has no such pause. It takes time in proportion to the changes.
+   */
+  #defragmentAfterSavepoints(): void {
+    if (this.#timeline.savepoint !== null) return;
+    const stepsMax = (placesPerChange * this.#timeline.savedChangeCount) / defragmentedAtOnceMax;
+    for (const database of this.databases)
+      for (let steps = 0; steps < stepsMax && database.defragment(defragmentedAtOnceMax); steps++);
   }
 
   /**

@@ -71,6 +71,8 @@ export class Timeline {
   mayHaveLostKeys = false;
   /** Null unless the running command may be rolled back. */
   savepoint: Savepoint | null = null;
+  /** How many changes the savepoints of the running entry have covered. */
+  savedChangeCount = 0;
   #oldKeys: OldKeys | null = null;
 
   /** The keys that the savepoint keeps. */

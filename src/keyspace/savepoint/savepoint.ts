@@ -163,6 +163,7 @@ export class Savepoint {
 
   #end(): void {
     this.#timeline.savepoint = null;
+    this.#timeline.savedChangeCount += this.#timeline.revision - this.#revision;
     this.ended?.();
   }
 

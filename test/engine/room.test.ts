@@ -202,17 +202,18 @@ test("a key that is found and left unchanged counts more than one that is rename
   );
 });
 
+const setFields = (value) => repeated(5000, `'hset', 'key:' .. at % 3000, 'f' .. at, '${value}'`);
+
 test("a long script packs the small collections that it has changed, and can still be rolled back", () => {
   const replica = new Replica();
-  const setAll = (value) => repeated(5000, `'hset', 'key:' .. at % 3000, 'f' .. at, '${value}'`);
-  replica.script(null, setAll("old"));
+  replica.script(null, setFields("old"));
   const packs = spyOn(replica.keyspace.openCollections, "close");
-  const refused = setAll("new").replace("return 1", "redis.call('set', 'large', string.rep('x', 4e6))");
+  const refused = setFields("new").replace("return 1", "redis.call('set', 'large', string.rep('x', 4e6))");
   expect(replica.script(free(3), refused)).toStartWith("(error) OOM ");
   expect(packs.mock.calls.length).toBeGreaterThan(3);
-  const count = `local count = 0 for at = 1, 5000 do
+  const countFields = `local count = 0 for at = 1, 5000 do
     if redis.call('hget', 'key:' .. at % 3000, 'f' .. at) == ARGV[1] then count = count + 1 end end return count`;
-  expect(replica.script(null, count, "old")).toBe("(integer) 5000");
-  expect(replica.script(free(3), setAll("new"))).toBe("(integer) 1");
-  expect(replica.script(null, count, "new")).toBe("(integer) 5000");
+  expect(replica.script(null, countFields, "old")).toBe("(integer) 5000");
+  expect(replica.script(free(3), setFields("new"))).toBe("(integer) 1");
+  expect(replica.script(null, countFields, "new")).toBe("(integer) 5000");
 });

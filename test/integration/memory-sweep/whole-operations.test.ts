@@ -249,6 +249,7 @@ const outgrown = {
     rewrites: [
       "redis.call('SET', 'key:' .. at, pad(120))",
       "redis.call('RENAME', 'key:' .. at, 'new:' .. at)",
+      "redis.call('PERSIST', 'key:' .. at) redis.call('SET', 'key:' .. at, 'v', 'NX')",
       "redis.call('HSET', 'new:' .. at, 'f', pad(60), 'g', pad(60))",
     ],
     isOld: "redis.call('GET', 'key:' .. at) == pad(100)",

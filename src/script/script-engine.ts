@@ -137,6 +137,8 @@ export class ScriptEngine {
   stepsTaken = 0;
   /** The last run has ended with an error, or without a reply. */
   hasFailed = false;
+  /** That error; "" without one. */
+  lastError = "";
   /** The heap that it was last allowed. */
   heapBytesMax = Infinity;
   readonly #variant: Variant;
@@ -222,6 +224,7 @@ export class ScriptEngine {
     this.#limitMemory(machine, 0);
     this.stepsTaken = args.limits.stepsMax;
     this.hasFailed = true;
+    this.lastError = "";
     let replyAt: number;
     try {
       const place = writeArguments(machine, args, this.#variant);
@@ -240,6 +243,7 @@ export class ScriptEngine {
     if (replyAt === 0) return overflowOf(machine);
     const error = errorAt(machine.bytes, replyAt);
     this.hasFailed = error !== null;
+    this.lastError = error ?? "";
     if (this.hasFailed && machine.hasLackedMemory) return "lacked-memory";
     if (this.#host?.isWhole === true) {
       if (machine.hasLackedMemory || machine.hasUsedAllMemory) return overflowOf(machine);

@@ -461,5 +461,7 @@ test.each(["INFO", "OBJECT IDLETIME k"])(
     expect(runWith("call")).toContain("not allowed from script");
     expect(h.run("GET k")).toBe("(nil)");
     expect([runWith("pcall"), h.run("GET k")]).toEqual(["(nil)", '"1"']);
+    const own = "redis.pcall('INFO') redis.call('INCR', 'k') return redis.error_reply('OWN error')";
+    expect([h.runArgs(["EVAL", own, "0"]), h.run("GET k")]).toEqual(["(error) OWN error", '"2"']);
   },
 );

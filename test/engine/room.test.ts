@@ -217,3 +217,38 @@ test("a long script packs the small collections that it has changed, and can sti
   expect(replica.script(free(3), setFields("new"))).toBe("(integer) 1");
   expect(replica.script(null, countFields, "new")).toBe("(integer) 5000");
 });
+
+const text = "x".repeat(20_000);
+test.each([
+  ["stream", "'xadd', 'k', '*', 'f', ARGV[1]", "'xadd', 'k', 'maxlen', 500, '*', 'f', ARGV[1]"],
+  ["list", "'rpush', 'k', ARGV[1]", "'lmove', 'k', 'k', 'left', 'right'"],
+  ["document", "'json.set', 'k', '$.a' .. at, ARGV[2]", "'json.set', 'k', '$.a' .. at, ARGV[2]"],
+  ["hash", "'hset', 'k', at, ARGV[1]", "'hset', 'k', at, ARGV[1]"],
+])(
+  "a script that replaces all of a %s without changing its size is charged for the old one",
+  (kind, add, replace) => {
+    const replica = new Replica();
+    if (kind === "document") replica.one(null, "JSON.SET k $ {}");
+    replica.script(null, repeated(500, add), text, `"${text}"`);
+    expect(replica.script(free(8), repeated(500, replace), text, `"${text}"`)).toStartWith(needs);
+    expect(replica.script(free(16), repeated(500, replace), text, `"${text}"`)).toBe("(integer) 1");
+  },
+);
+
+const padded = "string.rep('x', 400) .. at";
+test.each([
+  [`'rpush', 'k', ${padded}`, 1, `'lrem', 'k', 0, ${padded}`],
+  [`'hset', 'k', ${padded}, 1`, 20_000, "'hincrby', 'k', 'n', at"],
+  [`'hset', 'k', ${padded}, 1`, 20_000, "'hset', 'k', at, 1"],
+  [`'hset', 'k', ${padded}, 1`, 20_000, "'hdel', 'k', at"],
+  [`'hset', 'k', ${padded}, 1`, 20_000, `'hsetnx', 'k', ${padded}, 2`],
+  [`'zadd', 'k', at, ${padded}`, 20_000, "'zincrby', 'k', 1, 'member'"],
+  ["'set', at % 500, string.rep('x', 50000)", 499, "'expire', at, 100"],
+])("a script that copies little of 20 MB needs little (case %#)", (add, callCount, change) => {
+  const replica = new Replica();
+  replica.script(null, repeated(add.startsWith("'set'") ? 500 : 50_000, add));
+  expect(replica.keyspace.dataBytes / megabyte).toBeGreaterThan(19);
+  const { copiedBytes } = pageGrowth;
+  expect(replica.script(free(12), repeated(callCount, change))).toBe("(integer) 1");
+  expect(pageGrowth.copiedBytes - copiedBytes).toBeLessThan(1.25 * replica.room.peakBytes);
+});

@@ -7,7 +7,7 @@ import { HashValue } from "../../values/hash/hash-value.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
 import { bytesOfArguments, plainWith, type ReplySize, type Work } from "../../engine/limits/work.ts";
 import { movedByte, scannedByte } from "../../base/step-costs.ts";
-import { tableElementBytes, treeElementBytes } from "../../values/collections/data-size.ts";
+import { tablesBytesOf } from "../../engine/limits/written-elements.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { TypedEntry } from "../typed-entry.ts";
 import { isPacked, packedSearchSteps } from "../../values/collections/costs.ts";
@@ -39,9 +39,7 @@ export function announceRemoval(
   const bytesMax = removedPages * copiedPageBytes;
   if (value instanceof HashValue && value.deadlines !== null) return db.willChange(entry, count * bytesMax);
   const { dataBytes, size } = value;
-  // Tables are at least half full as a rule.
-  const tablesBytes = 2 * size * (tableElementBytes + (value.type === "zset" ? treeElementBytes : 0));
-  const tables = { bytes: count * (bytesMax - copiedPageBytes), bytesMax: tablesBytes };
+  const tables = { bytes: count * (bytesMax - copiedPageBytes), bytesMax: tablesBytesOf(value) };
   const movedBytes = Math.min(bytesMax, (movedTexts * dataBytes) / Math.max(1, size));
   db.willChange(entry, count * Math.max(copiedPageBytes, movedBytes), tables);
 }
@@ -55,6 +53,7 @@ function searches(stride: number, terms: Partial<Work> = {}): Work {
 function insertions(stride: number, terms: Partial<Work> = {}): Work {
   return plainWith({
     perCall: 100,
+    elementStride: stride,
     before(call) {
       const value = call.collectionAt(1);
       if (value !== undefined && isPacked(value)) call.saved = value.size;
@@ -111,7 +110,11 @@ export const removesMembers = plainWith({ ...removesElements, perArgumentByte: o
 /** SADD; HSET and its variants; ZADD and ZINCRBY; GEOADD. */
 export const addsMembers = insertions(1);
 export const setsFields = insertions(2);
-export const setsExpiringFields = insertions(2, { perArgument: 40, copiedPages: removedPages });
+export const setsExpiringFields = insertions(2, {
+  perArgument: 40,
+  copiedPages: removedPages,
+  elementStride: 0,
+});
 export const setsScores = insertions(2, { perArgument: 30, perArgumentByte: orderedByte, copiedPages: 2 });
 export const setsPositions = insertions(3, { perArgumentByte: orderedByte });
 

@@ -15,7 +15,7 @@ export const popsElements = plainWith({ perCall: 50, perReplyValue: 20, copiedPa
 export const walksList = plainWith({ perCall: 50, before: countListVisits });
 
 /** LREM, which moves the rest of a node for each element that it removes. */
-export const removesFromList = plainWith({ ...walksList, perCall: 150, perCounted: 15 });
+export const removesFromList = plainWith({ ...walksList, perCall: 150, perCounted: 15, copiedPages: 0 });
 
 function countListVisits(call: WorkMeter): number {
   const list = call.collectionAt(1);

@@ -71,6 +71,7 @@ export const readsStrings = plainWith({
 
 /** The string is changed in place, and may grow up to an offset. */
 export const editsString = plainWith({
+  copiedPages: 2,
   perCall: 60,
   perArgumentByte: copiedByte,
   perReplyValue: 20,
@@ -154,6 +155,7 @@ export const addsWithinBounds = plainWith({
 
 /** HINCRBYFLOAT. */
 export const addsFloatToField = plainWith({
+  elementStride: 2,
   perCall: 800,
   before(call) {
     const hash = call.collectionAt(1);

@@ -120,6 +120,9 @@ const brpoplpush = dataCommand({
 
 export const listMoveCommands: readonly Command[] = [lmove, blmove, rpoplpush, brpoplpush];
 
+/** What an element takes beside its text. */
+const rotatedBytes = 4;
+
 function moveOrWait(context: DataContext, args: readonly string[], from: ListEnd, to: ListEnd): void {
   const deadlineMs = readDeadline(args[args.length - 1] ?? "", context.nowMs);
   if (typeof deadlineMs === "string") return context.reply.error(deadlineMs);
@@ -140,6 +143,8 @@ function moveElement(context: DataContext, args: Arguments, from: ListEnd, to: L
   if (destinationEntry === null) return true;
   chargePop(context, sourceEntry.value, from, 1);
   const text = popFrom(sourceEntry.value, from);
+  // The size of a list that rotates does not show what it has lost.
+  if (equalsString(destinationKey, sourceKey)) context.db.willChange(sourceEntry, text.length + rotatedBytes);
   const list = valueOrNew(context, destinationEntry, ListValue);
   list.expect(text.length);
   pushTo(list, to, text);

@@ -65,8 +65,19 @@ const lrem = dataCommand({
     if (entry === null) return;
     if (entry === undefined) return reply.integer(0);
     const limit = count === 0 ? Infinity : Math.abs(Number(count));
-    context.db.willChange(entry, Math.min(limit, entry.value.size) * copiedPageBytes);
-    const removed = entry.value.removeEqual(asString(args[3]!), limit, count < 0);
+    const text = asString(args[3]!);
+    // Each match may be in a page of its own. They are counted in advance only if that may not fit.
+    const mayNotFit = context.attempts.isLimited && !context.room.hasPlentyFor(entry.value.dataBytes);
+    if (mayNotFit) {
+      const search = { sought: soughtText(text), fromBack: count < 0, lookedMax: Infinity };
+      const foundMax = Math.min(limit, Math.ceil(entry.value.dataBytes / copiedPageBytes));
+      context.db.willChange(
+        entry,
+        entry.value.indexesOf({ ...search, foundMax }).length * (copiedPageBytes + text.length),
+      );
+    }
+    const removed = entry.value.removeEqual(text, limit, count < 0);
+    if (!mayNotFit) context.db.willChange(entry, removed * copiedPageBytes);
     if (removed > 0) context.db.changed(entry);
     reply.integer(removed);
   }),

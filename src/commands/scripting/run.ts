@@ -106,7 +106,7 @@ function runOnce(context: DataContext, runnable: Runnable, call: ScriptCall): vo
   if (attempts.isStopped)
     return context.mayWait ? undefined : reply.error(crossShardErrors.scriptNeedsShards);
   // A script may catch that error, to find out what the server has.
-  if (host.hasRefusedCommand && engines[program.variant].hasFailed)
+  if (host.hasRefusedCommand && engines[program.variant].lastError.startsWith(errors.scriptCommandRefused))
     attempts.stopAtLimit(errors.scriptCommandRefused);
   if (outcome === "overflowed") attempts.refuseCall(errors.scriptOverflowed);
   if (outcome === "nested-too-deeply") attempts.refuseCall(scriptErrors.nestedTooDeeply);

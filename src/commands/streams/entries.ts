@@ -163,6 +163,9 @@ function addEntry(context: DataContext, args: Arguments): void {
   const id = idFor(given, next, context.nowMs);
   if (compareIds(id, next) < 0) return reply.error(errors.streamIdTooLow);
   if (textBytesOf(args, fieldsAt) > entryBytesMax) return reply.error(errors.streamEntryTooLarge);
+  // The size of a stream that is trimmed by as much as it gains does not show what it has lost.
+  if (entry !== undefined && options.trim !== null)
+    context.db.willChange(entry, textBytesOf(args, fieldsAt) + 4 * args.length);
   if (context.keyspace.rules.ordersStreamEntries) stream.dropDeletedFrom(id);
   stream.append(id, args, fieldsAt, context.keyspace.streamSettings);
   freeExpiredRecords(stream, context.nowMs);

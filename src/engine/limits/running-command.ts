@@ -1,13 +1,19 @@
 // The innermost running command, as its savepoint and its room need to know it.
 
 import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
-import { copiedPageBytes } from "../../keyspace/savepoint/kept-sizes.ts";
+import { copiedPageBytes, type KeptSizes } from "../../keyspace/savepoint/kept-sizes.ts";
+import type { KeyEntry } from "../../keyspace/key-entry.ts";
+import type { KeyStore } from "../../keyspace/table/key-store.ts";
 import type { Changer } from "../../keyspace/savepoint/savepoint.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { hasOneKeyAtMost, keysOf } from "../keys-of.ts";
 import type { EffectSizes } from "./room.ts";
 import { bytesOfArguments } from "./work.ts";
+import { announceWrittenElements } from "./written-elements.ts";
+
+/** Up to so many copied bytes of a value, the estimate does not look at the elements. Part of feature level 20. */
+const roughBytesMax = 256 * 1024;
 
 /** Whether the command changes no value that it reads: it is a read, or stores a result elsewhere. */
 export function leavesSourcesAlone({ flags, keySpecs, mayReplicate, stores }: DataCommand): boolean {
@@ -20,8 +26,8 @@ export class RunningCommand implements Changer, EffectSizes {
   readonly #context: DataContext;
   #command: DataCommand | null = null;
   #args: GivenArguments = [];
-  /** -1 until it is asked for. */
-  #copiedBytesPerKey = -1;
+  /** 0 until it is needed. */
+  #keyCount = 0;
 
   constructor(context: DataContext) {
     this.#context = context;
@@ -30,35 +36,34 @@ export class RunningCommand implements Changer, EffectSizes {
   begin(command: DataCommand, args: GivenArguments): void {
     this.#command = command;
     this.#args = args;
-    this.#copiedBytesPerKey = -1;
-    const { savepoint } = this.#context.keyspace;
-    if (savepoint !== null) savepoint.changer = this;
+    this.#keyCount = 0;
+    this.#context.keyspace.savepoint?.setChanger(this);
   }
 
   /** The command that has run others finds no key afterwards. */
   end(): void {
     this.#command = null;
     this.#args = noArguments;
-    const { savepoint } = this.#context.keyspace;
-    if (savepoint !== null) savepoint.changer = null;
+    this.#context.keyspace.savepoint?.setChanger(null);
   }
 
   get onlyReads(): boolean {
     return leavesSourcesAlone(this.#command!);
   }
 
-  get copiedBytesPerKey(): number {
-    if (this.#copiedBytesPerKey >= 0) return this.#copiedBytesPerKey;
+  announceCopies(sizes: KeptSizes, keys: KeyStore, entry: KeyEntry): void {
     const command = this.#command!;
-    const pages = command.work?.copiedPages ?? 0;
-    if (pages === 0) return (this.#copiedBytesPerKey = 0);
+    const { work } = command;
+    if (work === undefined || work.copiedPages === 0) return;
     const args = argumentsOf(this.#args);
-    const keyCount = hasOneKeyAtMost(command)
+    this.#keyCount ||= hasOneKeyAtMost(command)
       ? 1
       : Math.max(1, keysOf(command, stringsOf(this.#args)).length);
-    const bytes =
-      Math.max(1, args.length - 1 - keyCount) * pages * copiedPageBytes + bytesOfArguments(args, 1);
-    return (this.#copiedBytesPerKey = bytes / keyCount);
+    const pageCount = Math.max(1, args.length - 1 - this.#keyCount) * work.copiedPages;
+    const bytes = (pageCount * copiedPageBytes + bytesOfArguments(args, 1)) / this.#keyCount;
+    const isRough = sizes.copiedBytesOf(keys, entry)! + bytes <= roughBytesMax;
+    if (isRough || !announceWrittenElements({ sizes, keys, entry }, work, args))
+      sizes.copies(keys, entry, bytes);
   }
 
   checkKept(): void {

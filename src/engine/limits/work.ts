@@ -40,6 +40,8 @@ export interface Work {
    * do not count. A command that changes a range calls `Database.willChange`. Part of feature level 20.
    */
   readonly copiedPages: number;
+  /** For a command that adds or overwrites elements of a hash, set or sorted set: how many arguments each has. Otherwise 0. */
+  readonly elementStride: number;
   /** The work is a product of sizes, so that a short request can take hours: see limit.ts. It may depend on the options. */
   readonly multiplies: boolean | ((args: readonly string[]) => boolean);
 }
@@ -55,6 +57,7 @@ export const plain: Work = {
   before: null,
   after: null,
   copiedPages: 1,
+  elementStride: 0,
   multiplies: false,
 };
 

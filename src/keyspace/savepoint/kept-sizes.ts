@@ -11,8 +11,13 @@ export const copiedPageBytes: number = 8 * 1024;
 export const expiredFieldBytes: number = 8 * copiedPageBytes;
 /** A value up to this size counts as copied whole. */
 const smallBytesMax = 8 * copiedPageBytes;
+/** A longer string is only held until it changes, which takes so much. */
+const smallTextBytesMax = copiedPageBytes;
+const heldTextBytes = 256;
 /** For the pages at the ends of a large value, and the tops of its tables. */
 const firstCopyBytes = 4 * copiedPageBytes;
+/** So many changed elements of a value are remembered. */
+const rememberedElementsMax = 1024;
 /** The place of a key in the list of old keys. */
 const listedBytes = 40;
 /** Of a key's counted size, so much is its row and its place in the table, which a savepoint does not keep. */
@@ -29,6 +34,15 @@ interface LargeValue {
   retainedBytes: number;
   /** What `copies` has counted for its tables. */
   tableBytes: number;
+  /** Hashes of the elements that `isFirstChange` has been asked about. */
+  changedElements: Set<number> | null;
+}
+
+/** What one call of `copies` has added. */
+interface Announced {
+  readonly value: LargeValue;
+  readonly copiedBytes: number;
+  readonly tableBytes: number;
 }
 
 /** One for each savepoint. */
@@ -41,23 +55,41 @@ export class KeptSizes {
   retainedBytes = 0;
   /** By the sequences of their keys. */
   #large: Map<KeyStore, Map<number, LargeValue>> | null = null;
+  /** Of the running command. */
+  #announced: Announced[] | null = null;
 
   /** The key is kept from now on. With `isRemoved` its record stays where it is. */
   add(keys: KeyStore, entry: KeyEntry, isRemoved: boolean): void {
     const oldBytes = sizeOf(entry);
+    const isText = oldBytes > smallTextBytesMax && entry.type === "string";
     this.keyBytes += listedBytes;
     if (isRemoved) this.retainedBytes += oldBytes - unkeptBytes;
-    else if (oldBytes <= smallBytesMax) this.copiedBytes += oldBytes - unkeptBytes;
+    else if (oldBytes <= smallBytesMax && !isText) this.copiedBytes += oldBytes - unkeptBytes;
     else {
-      const value = { oldBytes, sizeBytes: oldBytes, copiedBytes: 0, retainedBytes: 0, tableBytes: 0 };
+      const value = {
+        oldBytes,
+        sizeBytes: oldBytes,
+        copiedBytes: 0,
+        retainedBytes: 0,
+        tableBytes: 0,
+        changedElements: null,
+      };
       this.#valuesIn(keys).set(entry.sequence, value);
-      this.#update(value, firstCopyBytes, 0);
+      this.#update(value, isText ? heldTextBytes : firstCopyBytes, 0);
     }
   }
 
-  /** Whether changes of the key's value copy parts of it. */
-  isLarge(keys: KeyStore, entry: KeyEntry): boolean {
-    return this.#large !== null && this.#find(keys, entry) !== undefined;
+  /** What counts as copied of the key's value so far; null unless it is large, so that changes copy parts of it. */
+  copiedBytesOf(keys: KeyStore, entry: KeyEntry): number | null {
+    return this.#find(keys, entry)?.copiedBytes ?? null;
+  }
+
+  /** Whether this may be the first call for an element of a large value, by a hash of its name. */
+  isFirstChange(keys: KeyStore, entry: KeyEntry, hash: number): boolean {
+    const elements = (this.#find(keys, entry)!.changedElements ??= new Set());
+    if (elements.has(hash)) return false;
+    if (elements.size < rememberedElementsMax) elements.add(hash);
+    return true;
   }
 
   /** A change of the value is about to copy up to `bytes`, and so much of a collection's `tables`, which together have `bytesMax` now. */
@@ -67,7 +99,22 @@ export class KeptSizes {
     const tableBytes =
       tables === undefined ? 0 : Math.max(0, Math.min(tables.bytes, tables.bytesMax - value.tableBytes));
     value.tableBytes += tableBytes;
-    this.#update(value, value.copiedBytes + bytes + tableBytes, value.retainedBytes);
+    const { copiedBytes } = value;
+    this.#update(value, copiedBytes + bytes + tableBytes, value.retainedBytes);
+    (this.#announced ??= []).push({ value, copiedBytes: value.copiedBytes - copiedBytes, tableBytes });
+  }
+
+  /** A command that has changed nothing has copied nothing. */
+  endCommand(hasChanged: boolean): void {
+    const announced = this.#announced;
+    this.#announced = null;
+    if (hasChanged || announced === null) return;
+    for (const { copiedBytes, tableBytes, value } of announced) {
+      value.tableBytes -= tableBytes;
+      // Its elements may be among them.
+      if (copiedBytes > 0) value.changedElements = null;
+      this.#update(value, value.copiedBytes - copiedBytes, value.retainedBytes);
+    }
   }
 
   /** The value has been changed in place. */

@@ -16,8 +16,8 @@ type Action = () => void;
 export interface Changer {
   /** It changes no key that it only reads, so those need not be kept. */
   readonly onlyReads: boolean;
-  /** What it may copy of each large value that it finds, unless it calls `Database.willChange`. */
-  readonly copiedBytesPerKey: number;
+  /** Tells `sizes` what it may copy of a large value that it has found, beside what it passes to `Database.willChange`. */
+  announceCopies(sizes: KeptSizes, keys: KeyStore, entry: KeyEntry): void;
   /** The savepoint has grown, before a change. It may throw BudgetError. */
   checkKept(): void;
 }
@@ -50,6 +50,7 @@ export class Savepoint {
   readonly #timeline: Timeline;
   /** Keys with a higher version have changed since. */
   readonly #revision: number;
+  #commandRevision = 0;
   readonly #hadOpenCollections: boolean;
   readonly #stores: SavedStore[] = [];
   /** The key that was kept last. Most keys change before the next is found, and so need no place in `SavedStore.unchanged`. */
@@ -65,6 +66,14 @@ export class Savepoint {
     this.#timeline = timeline;
     this.#revision = timeline.revision;
     this.#hadOpenCollections = timeline.openCollections.count > 0;
+  }
+
+  /** Sets `changer`, at the start of a command and at its end. */
+  setChanger(changer: Changer | null): void {
+    const { revision } = this.#timeline;
+    if (changer === null) this.sizes.endCommand(revision !== this.#commandRevision);
+    this.#commandRevision = revision;
+    this.changer = changer;
   }
 
   // ── Keys. `lastSequence` is that of their database. ─────────────────────────────────────────────────────────────
@@ -99,7 +108,7 @@ export class Savepoint {
   found(keys: KeyStore, entry: KeyEntry): void {
     const { changer, sizes } = this;
     if (changer === null) return;
-    if (sizes.isLarge(keys, entry)) sizes.copies(keys, entry, changer.copiedBytesPerKey);
+    if (sizes.copiedBytesOf(keys, entry) !== null) changer.announceCopies(sizes, keys, entry);
     changer.checkKept();
   }
 

@@ -44,6 +44,8 @@ export class Edit implements Tree {
   readonly #budget: Budget;
   #root: Json;
   #size: Size;
+  readonly #startBytes: number;
+  #removedBytes = 0;
   /** The functions that undo each change so far; null unless `allowUndo` was called. */
   #undo: (() => void)[] | null = null;
 
@@ -51,11 +53,12 @@ export class Edit implements Tree {
   readonly #announced: Set<Json> | null;
   readonly #willCopy: ((bytes: number) => void) | null;
 
-  /** `willCopy` gets the size of each array and object before its first change, as if the document were shared. It may throw. */
+  /** `willCopy` gets the size of each array and object before its first change, as if the document were shared, and that of replaced values. It may throw. */
   constructor(document: JsonValue, budget: Budget, willCopy: ((bytes: number) => void) | null = null) {
     this.#document = document;
     this.#budget = budget;
     this.#size = document.rootSize;
+    this.#startBytes = this.#size.memoryBytes;
     this.#willCopy = willCopy;
     this.#announced = willCopy && new Set();
     willCopy?.(shallowBytesOf(document.root));
@@ -132,6 +135,7 @@ export class Edit implements Tree {
     const container = match.parent?.value;
     recordGarbage(garbageBytes);
     if (container === undefined) {
+      this.#removedBytes += this.#size.memoryBytes;
       this.#root = value;
       this.#size = size === undefined ? Size.of(value) : new Size(size.bytes, size.overheadBytes);
     } else if (container instanceof JsonObject) this.setMember(container, match.key as string, value);
@@ -142,7 +146,7 @@ export class Edit implements Tree {
   setMember(object: JsonObject, name: string, value: Json): void {
     const before = object.get(name);
     if (before === undefined) this.#size.addName(name, object.size + 1);
-    else this.#size.add(before, -1);
+    else this.#subtract(before);
     this.#size.add(value);
     object.set(name, value);
     this.#undo?.push(() => (before === undefined ? object.delete(name) : object.set(name, before)));
@@ -163,7 +167,7 @@ export class Edit implements Tree {
   splice(array: Json[], at: number, count: number, values: readonly Json[] = []): void {
     const lengthBefore = array.length;
     recordGarbage(garbageBytes);
-    for (const removed of array.splice(at, count)) this.#size.add(removed, -1);
+    for (const removed of array.splice(at, count)) this.#subtract(removed);
     const rest = values.length === 0 ? [] : array.splice(at);
     for (const value of values) {
       this.#size.add(value);
@@ -181,7 +185,16 @@ export class Edit implements Tree {
   }
 
   end(): void {
+    // A fork keeps the values that were replaced, which the size does not show.
+    const shrunkBytes = Math.max(0, this.#startBytes - this.#size.memoryBytes);
+    this.#willCopy?.(Math.max(0, this.#removedBytes - shrunkBytes));
     this.#document.store(this.#root, this.#size);
+  }
+
+  #subtract(value: Json): void {
+    const { memoryBytes } = this.#size;
+    this.#size.add(value, -1);
+    this.#removedBytes += memoryBytes - this.#size.memoryBytes;
   }
 
   /** Another match may have had the same container copied already. */
@@ -204,7 +217,7 @@ export class Edit implements Tree {
 
   #setElement(array: Json[], at: number, value: Json): void {
     const before = array[at]!;
-    this.#size.add(before, -1);
+    this.#subtract(before);
     this.#size.add(value);
     array[at] = value;
     this.#undo?.push(() => void (array[at] = before));
@@ -226,7 +239,7 @@ export class Edit implements Tree {
     const member = object.get(name);
     if (member === undefined) return;
     this.#size.addName(name, object.size, -1);
-    this.#size.add(member, -1);
+    this.#subtract(member);
     object.delete(name);
   }
 
@@ -235,7 +248,7 @@ export class Edit implements Tree {
     let kept = lengthBefore;
     for (const place of places) kept = Math.min(kept, place);
     for (let at = kept; at < lengthBefore; at++) {
-      if (places.has(at)) this.#size.add(array[at]!, -1);
+      if (places.has(at)) this.#subtract(array[at]!);
       else array[kept++] = array[at]!;
     }
     array.length = kept;

@@ -10,6 +10,7 @@ import { until } from "../../support/until.ts";
 
 export const megabyte = 2 ** 20;
 export const machineMegabytes = 512;
+const settleIntervalMs = 2000;
 const isTraced = process.env["SWEEP_TRACE"] !== undefined;
 
 /** The whole reply to an operation that was refused or rolled back for lack of memory. */
@@ -112,6 +113,17 @@ class CountedSite {
   /** For more data. */
   async leftMegabytes() {
     return (await this.#leaderField("raft", "raft_memory_left_bytes")) / megabyte;
+  }
+
+  /** Waits until the nodes have collected the garbage of earlier writes, which counts as used memory. */
+  async settle() {
+    let lastMegabytes = -Infinity;
+    await until("the free memory has stopped growing", async () => {
+      const beforeMegabytes = lastMegabytes;
+      await Bun.sleep(settleIntervalMs);
+      lastMegabytes = await this.leftMegabytes();
+      return lastMegabytes < beforeMegabytes + 1;
+    });
   }
 
   /** Adds keys until the data have `dataMegabytes`, or only `leftMegabytes` are left for more. Without either, until SET is refused. */

@@ -82,6 +82,7 @@ for (const [name, { add, count, isNew, rewrites, size }] of Object.entries(shape
     counted(`one script ${verb} all of a ${name} on machines of the advised size`, async (site) => {
       const { client } = site;
       await site.store(add, count);
+      await site.settle();
       site.trace(await site.dataMegabytes(), await site.leftMegabytes());
       expect(await site.dataMegabytes()).toBeWithin(0.93 * advisedMegabytes, advisedMegabytes);
       // In a scattered order, no page of the old value is free before the end. Lists and streams have their own order.

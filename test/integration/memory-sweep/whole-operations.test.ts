@@ -230,6 +230,7 @@ counted("a change feed on other keys does not make a union count more", async (s
   await site.addBallast({ dataMegabytes: 200 });
   expect(await client.ask("ZUNIONSTORE", "top", "1", "scores")).toBe(count);
   await client.ask("DEL", "top");
+  await site.settle();
   const reply = await transact(client, ["ZUNIONSTORE", "top", "1", "scores"], ["SET", "user:1", "Ada"]);
   expect(reply).toEqual([count, "OK"]);
   return async () =>

@@ -1,6 +1,7 @@
 // The old values of keys that have changed before a fork of their database has read them. Under load there are millions, so they are
 // stored in blocks like live keys: as objects they stalled the node for a quarter of a second at a time.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import { type EncodedValue, KeyEntry, type WrittenKey } from "../key-entry.ts";
 import { KeyStore } from "../table/key-store.ts";
@@ -44,7 +45,10 @@ export class KeptKeys {
 
   /** Keeps `entry` as it is, with a `value` of its own. That goes to the tier if live values do; pages move by themselves. */
   add(entry: KeyEntry, value: NewValue): void {
+    const { totalBytes } = this.store.records;
     const row = this.#place(entry, value);
+    // No command is charged for this copy, so nothing else would have the memory checked while one runs.
+    recordGarbage(Math.max(0, this.store.records.totalBytes - totalBytes));
     if (this.tier === null) return;
     if (this.tier.hasRoomFor(this.store.records.hotBytes)) return;
     const tiered = this.tier.keysOf(this.store);

@@ -141,7 +141,9 @@ export class Room implements OperationRoom {
   }
 
   get leftBytes(): number {
-    return this.isOn ? this.#temporaryBytesMax - this.#temporaryBytes : Infinity;
+    return this.isOn
+      ? this.#temporaryBytesMax(this.#workBytes - this.#heldBytes) - this.#temporaryBytes
+      : Infinity;
   }
 
   refusalOf(args: GivenArguments, place: CallPlace): string | null {
@@ -226,16 +228,17 @@ export class Room implements OperationRoom {
   refusalWith(temporaryBytes: number, dataBytes: number = 0): string | null {
     if (!this.isOn) return null;
     const ownBytes = this.#temporaryBytes + temporaryBytes;
-    const ownBytesMax = this.#temporaryBytesMax;
+    const heldBytes = this.#heldBytes;
+    const workBytes = this.#workBytes;
+    const ownBytesMax = this.#temporaryBytesMax(workBytes - heldBytes);
     if (ownBytes > ownBytesMax) return errorFor.needsMemory(ownBytes, ownBytesMax);
-    const takenBytes = this.#heldBytes + this.#grownBytes * memoryFactor + dataBytes;
+    const takenBytes = heldBytes + this.#grownBytes * memoryFactor + dataBytes;
     const allBytes = takenBytes + ownBytes + this.scriptBytes;
     if (allBytes > this.peakBytes) this.peakBytes = allBytes;
+    if (takenBytes <= workBytesMin) return null;
     // Small writes can also use the memory that deletions have freed within the process.
-    const allBytesMax = Math.max(this.#workBytes, this.#entry.dataBytesWith(2) - this.#earlierBytes);
-    return takenBytes <= workBytesMin || allBytes <= allBytesMax
-      ? null
-      : errorFor.needsMemory(allBytes, allBytesMax);
+    const allBytesMax = Math.max(workBytes, this.#entry.dataBytesWith(2) - this.#earlierBytes);
+    return allBytes <= allBytesMax ? null : errorFor.needsMemory(allBytes, allBytesMax);
   }
 
   endCommand(command: DataCommand, args: GivenArguments, dbIndex: number): string | null {
@@ -302,9 +305,9 @@ export class Room implements OperationRoom {
     return this.#entry.workBytes - this.#earlierBytes - this.#earlierReplyBytes - reservedBytes;
   }
 
-  get #temporaryBytesMax(): number {
+  #temporaryBytesMax(freeBytes: number): number {
     const minBytes = Math.max(leastBytes, workBytesMin - this.#earlierReplyBytes * earlierReplyShare);
-    return Math.max(minBytes, this.#workBytes - this.#heldBytes - this.scriptBytes);
+    return Math.max(minBytes, freeBytes - this.scriptBytes);
   }
 
   get #temporaryBytes(): number {

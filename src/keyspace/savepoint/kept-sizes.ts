@@ -16,6 +16,7 @@ const smallTextBytesMax = copiedPageBytes;
 const heldTextBytes = 256;
 /** For the pages at the ends of a large value, and the tops of its tables. */
 const firstCopyBytes = 4 * copiedPageBytes;
+const listedValuesMax = 8;
 /** So many changed elements of a value are remembered. */
 const rememberedElementsMax = 1024;
 /** The place of a key in the list of old keys. */
@@ -27,6 +28,9 @@ export const keptFactor = 1.125;
 
 /** A large value that was there before, and whose old state is kept. */
 interface LargeValue {
+  /** Of its key. */
+  keys: KeyStore;
+  sequence: number;
   readonly oldBytes: number;
   /** After its last change. */
   sizeBytes: number;
@@ -53,8 +57,9 @@ export class KeptSizes {
   copiedBytes = 0;
   /** What has left the data, but is not free. */
   retainedBytes = 0;
-  /** By the sequences of their keys. */
-  #large: Map<KeyStore, Map<number, LargeValue>> | null = null;
+  /** The first ones are in a list, because making a map takes longer than a short operation. The others are by their keys' sequences. */
+  #listed: LargeValue[] | null = null;
+  #mapped: Map<KeyStore, Map<number, LargeValue>> | null = null;
   /** Of the running command. */
   #announced: Announced[] | null = null;
 
@@ -67,6 +72,8 @@ export class KeptSizes {
     else if (oldBytes <= smallBytesMax && !isText) this.copiedBytes += oldBytes - unkeptBytes;
     else {
       const value = {
+        keys,
+        sequence: entry.sequence,
         oldBytes,
         sizeBytes: oldBytes,
         copiedBytes: 0,
@@ -74,7 +81,7 @@ export class KeptSizes {
         tableBytes: 0,
         changedElements: null,
       };
-      this.#valuesIn(keys).set(entry.sequence, value);
+      this.#remember(value);
       this.#update(value, isText ? heldTextBytes : firstCopyBytes, 0);
     }
   }
@@ -131,23 +138,41 @@ export class KeptSizes {
     const value = this.#find(keys, entry);
     if (value === undefined) return;
     this.#update(value, 0, value.oldBytes);
-    this.#valuesIn(keys).delete(entry.sequence);
+    this.#forget(value);
   }
 
   /** The value of one key has become that of another, and the first is about to be removed. */
   moved(keys: KeyStore, entry: KeyEntry, toKeys: KeyStore, to: KeyEntry): void {
     const value = this.#find(keys, entry);
     if (value === undefined) return;
-    this.#valuesIn(keys).delete(entry.sequence);
-    this.#valuesIn(toKeys).set(to.sequence, value);
+    this.#forget(value);
+    value.keys = toKeys;
+    value.sequence = to.sequence;
+    this.#remember(value);
   }
 
   #find(keys: KeyStore, entry: KeyEntry): LargeValue | undefined {
-    return this.#large?.get(keys)?.get(entry.sequence);
+    const listed = this.#listed;
+    if (listed === null) return undefined;
+    const { sequence } = entry;
+    for (let at = 0; at < listed.length; at++)
+      if (listed[at]!.sequence === sequence && listed[at]!.keys === keys) return listed[at];
+    return this.#mapped?.get(keys)?.get(sequence);
   }
 
-  #valuesIn(keys: KeyStore): Map<number, LargeValue> {
-    return (this.#large ??= new Map()).getOrInsertComputed(keys, () => new Map());
+  #remember(value: LargeValue): void {
+    if (this.#listed === null) this.#listed = [value];
+    else if (this.#listed.length < listedValuesMax) this.#listed.push(value);
+    else
+      (this.#mapped ??= new Map())
+        .getOrInsertComputed(value.keys, () => new Map())
+        .set(value.sequence, value);
+  }
+
+  #forget(value: LargeValue): void {
+    const at = this.#listed!.indexOf(value);
+    if (at >= 0) this.#listed!.splice(at, 1);
+    else this.#mapped!.get(value.keys)!.delete(value.sequence);
   }
 
   /** Together they are never more than the old value. */

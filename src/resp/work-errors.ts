@@ -8,6 +8,7 @@ export const workErrors = {
     "ERR Two leaders were lost or replaced during this read, so it is not sent again. See their logs",
   tooMuchWork:
     "ERR This command, or its transaction, would keep all nodes busy for minutes, and was not run. Split the work, or raise the limit with CONFIG SET script-max-steps",
+  // Manual: From feature level 20 on, only for a read.
   replyTooLarge:
     "ERR The command was run, but its reply exceeds 4 GB and was dropped. Ask for less at a time",
 } as const;
@@ -22,7 +23,7 @@ export const workErrorFor = {
   // Manual: The command or transaction has changed nothing. See [large replies](memory.md#large-replies).
   replyTooLong: (bytesMax: number): string =>
     `ERR The reply of this write would exceed ${humanBytes(bytesMax)}, so it has changed nothing. Ask for less at a time`,
-  // Manual: The changes of the command stay. See [large replies](memory.md#large-replies).
+  // Manual: Only below feature level 20, or from a gateway of 0.19. The changes of the command stay.
   replyDropped: (neededBytes: number, leftBytes: number): string =>
     `ERR The command was run, but its reply was dropped: it needs ${humanBytes(Math.ceil(neededBytes))} of memory or more, and ${humanBytes(Math.max(0, Math.floor(leftBytes)))} are left. Ask for less at a time`,
 } as const;

@@ -20,6 +20,9 @@ type ReplyForm = "result" | "ok" | "error" | "not-utf8";
 /** The memory that each command takes in `#refusals` and `#forms`. */
 const bytesPerCommand = 16;
 
+/** The result follows the error, because the command may have removed it from the data. */
+const notUtf8Start = `{"error":${JSON.stringify(httpErrors.notUtf8)},"base64":`;
+
 const quote = 0x22;
 const comma = 0x2c;
 const arrayStart = 0x5b;
@@ -123,9 +126,9 @@ export class ReplyJson implements BodyFormat {
         break;
       }
       if (!tokens.next(chunk)) break;
-      if (this.#form === "result" || this.#form === "error") this.#writeToken(chunk);
+      if (this.#form !== "ok") this.#writeToken(chunk);
       if (!tokens.endsReply) continue;
-      if (this.#form === "result") this.output.byte(objectEnd);
+      if (this.#form === "result" || this.#form === "not-utf8") this.output.byte(objectEnd);
       this.#endAnswer();
     }
     return tokens.offset;
@@ -157,7 +160,7 @@ export class ReplyJson implements BodyFormat {
     this.isError = form === "error" || form === "not-utf8";
     if (form === "result") output.text('{"result":');
     else if (form === "ok") output.text('{"result":"OK"}');
-    else if (form === "not-utf8") output.text(errorBytesOf(httpErrors.notUtf8));
+    else if (form === "not-utf8") output.text(notUtf8Start);
     return true;
   }
 
@@ -183,7 +186,7 @@ export class ReplyJson implements BodyFormat {
     const { output } = this;
     const { from, to, isFirstPart, isLastPart } = this.#tokens;
     if (isFirstPart) output.byte(quote);
-    if (this.#encoding === "base64") output.base64(chunk, from, to);
+    if (this.#encoding === "base64" || this.#form === "not-utf8") output.base64(chunk, from, to);
     else output.escaped(chunk, from, to);
     if (!isLastPart) return;
     output.endBase64();

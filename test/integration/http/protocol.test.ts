@@ -99,7 +99,7 @@ scenario("integers keep all their digits, and binary values need base64", async 
   const base64 = { "upstash-encoding": "base64" };
   expect(await ask("/set/%ff", new Uint8Array([0, 255, 10]), base64)).toEqual(result("OK"));
   expect(await ask("/get/%ff", undefined, base64)).toEqual(result("AP8K"));
-  expect(await ask("/get/%ff")).toEqual(refused(400, httpErrors.notUtf8));
+  expect(await ask("/get/%ff")).toEqual({ status: 400, body: { error: httpErrors.notUtf8, base64: "AP8K" } });
   const replies = await ask(
     "/pipeline",
     [["PING"], ["ECHO", "OK"], ["EVAL", "return {{ok='OK'}}", 0]],

@@ -72,7 +72,11 @@ function answerTo(value, encoding) {
     return bytesOf(text).toString(encoding);
   };
   const result = value?.simple === "OK" ? "OK" : convert(value);
-  return value?.error !== undefined ? result : isValid ? { result } : { error: httpErrors.notUtf8 };
+  return value?.error !== undefined
+    ? result
+    : isValid
+      ? { result }
+      : { error: httpErrors.notUtf8, base64: answerTo(value, "base64").result };
 }
 
 const piecesFrom = (random) => () => (random.below(20) === 0 ? 30_000 : 1 + random.below(7));
@@ -116,7 +120,7 @@ test("ReplyJson begins a reply whose rest has yet to arrive, and breaks off if t
       expect(begunEarly(value, count)).toEqual(answerTo(value, "utf-8"));
     expect(begunEarly(["ab", "\xff"], count)).toBe("broken");
   }
-  expect(begunEarly(["\xff", "ab"], 12)).toEqual({ error: httpErrors.notUtf8 });
+  expect(begunEarly(["\xff", "ab"], 12)).toEqual({ error: httpErrors.notUtf8, base64: ["/w==", "YWI="] });
 });
 
 test("EventStream writes one line for each message, wherever the replies are cut", () => {

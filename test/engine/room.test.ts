@@ -252,3 +252,22 @@ test.each([
   expect(replica.script(free(12), repeated(callCount, change))).toBe("(integer) 1");
   expect(pageGrowth.copiedBytes - copiedBytes).toBeLessThan(1.25 * replica.room.peakBytes);
 });
+
+test("the dead bytes of a hash are copied neither by COPY nor for a savepoint", () => {
+  const replica = new Replica();
+  const field = "string.rep('x', 400)";
+  replica.script(null, repeated(20_000, `'hset', 'k', at, ${field}`));
+  replica.script(null, repeated(9600, "'hdel', 'k', 2 * at"));
+  const valueOf = (key) => replica.keyspace.db(0).peek(key).value;
+  const pageBytesOf = (key) => pagesOf(valueOf(key)).reduce((sum, { length }) => sum + length, 0);
+  const { dataBytes } = valueOf("k");
+  expect(pageBytesOf("k")).toBeGreaterThan(1.5 * dataBytes);
+  expect(replica.one(free(20), "COPY k copy")).toBe("(integer) 1");
+  expect(replica.one(null, "DUMP copy") === replica.one(null, "DUMP k")).toBe(true);
+  expect(pageBytesOf("copy")).toBeLessThan(1.125 * dataBytes);
+  const old = valueOf("k").fork();
+  const oldData = new Set(pagesOf(old).map(({ data }) => data));
+  replica.script(free(20), repeated(10_000, `'hset', 'k', 2 * at - 1, ${field.replace("x", "y")}`));
+  const fresh = pagesOf(valueOf("k")).filter(({ data }) => !oldData.has(data));
+  expect(fresh.reduce((sum, { length }) => sum + length, 0)).toBeLessThan(1.25 * dataBytes);
+});

@@ -60,7 +60,7 @@ export function announceEdit(
   const value = entry?.value ?? "";
   if (entry?.rawEncoded === false) {
     requireUnlessSmall(budget, oldLength);
-    // A savepoint goes on holding the string.
+    // A savepoint still holds the string.
     db.willChange(entry, oldLength);
   }
   const row = { zeroBytesAt: (offset: number): number => zeroBytesAt(value, offset) };

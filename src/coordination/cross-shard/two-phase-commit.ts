@@ -372,7 +372,9 @@ export class TwoPhaseCommit {
       gathered: this.#gathered(),
       isGathered: plan.gathering !== null,
       allKeys: this.#allKeys(),
-      isFull: this.#prepared.values().some(({ isFull }) => isFull === true),
+      isFull: this.#prepared
+        .entries()
+        .some(([shardId, { isFull }]) => isFull === true && shardId !== plan.home),
       stubs: plan.gathering?.values == null ? null : this.#stubs,
     });
     this.#renewal.commit(plan.home, args);

@@ -11,9 +11,14 @@ export const copiedPageBytes: number = 8 * 1024;
 export const expiredFieldBytes: number = 8 * copiedPageBytes;
 /** A value up to this size counts as copied whole. */
 const smallBytesMax = 8 * copiedPageBytes;
+/** From this size on it may consist of objects and pages with spare capacity, whose copies take so many times its size. */
+const objectBytesMin = 512;
+const objectFactor = 1.3125;
 /** A longer string is only held until it changes, which takes so much. */
 const smallTextBytesMax = copiedPageBytes;
 const heldTextBytes = 256;
+/** One of up to `smallBytesMax` is then copied whole, into a buffer with room to grow. */
+const editedTextFactor = 2;
 /** For the pages at the ends of a large value, and the tops of its tables. */
 const firstCopyBytes = 4 * copiedPageBytes;
 const listedValuesMax = 8;
@@ -69,7 +74,7 @@ export class KeptSizes {
     const isText = oldBytes > smallTextBytesMax && entry.type === "string";
     this.keyBytes += listedBytes;
     if (isRemoved) this.retainedBytes += oldBytes - unkeptBytes;
-    else if (oldBytes <= smallBytesMax && !isText) this.copiedBytes += oldBytes - unkeptBytes;
+    else if (oldBytes <= smallBytesMax && !isText) this.copiedBytes += copyBytesOf(entry, oldBytes);
     else {
       const value = {
         keys,
@@ -106,8 +111,12 @@ export class KeptSizes {
     const tableBytes =
       tables === undefined ? 0 : Math.max(0, Math.min(tables.bytes, tables.bytesMax - value.tableBytes));
     value.tableBytes += tableBytes;
-    const { copiedBytes } = value;
-    this.#update(value, copiedBytes + bytes + tableBytes, value.retainedBytes);
+    const { copiedBytes, oldBytes } = value;
+    this.#update(
+      value,
+      oldBytes <= smallBytesMax ? oldBytes : copiedBytes + bytes + tableBytes,
+      value.retainedBytes,
+    );
     (this.#announced ??= []).push({ value, copiedBytes: value.copiedBytes - copiedBytes, tableBytes });
   }
 
@@ -180,10 +189,17 @@ export class KeptSizes {
     const retained = Math.min(retainedBytes, value.oldBytes);
     const copied = Math.min(copiedBytes, value.oldBytes - retained);
     this.retainedBytes += retained - value.retainedBytes;
-    this.copiedBytes += (copied - value.copiedBytes) * keptFactor;
+    this.copiedBytes +=
+      (copied - value.copiedBytes) * (value.oldBytes <= smallBytesMax ? editedTextFactor : keptFactor);
     value.retainedBytes = retained;
     value.copiedBytes = copied;
   }
+}
+
+/** For a small value. */
+function copyBytesOf(entry: KeyEntry, sizeBytes: number): number {
+  const mayHaveObjects = sizeBytes > objectBytesMin && entry.type !== "string";
+  return mayHaveObjects ? sizeBytes * objectFactor : sizeBytes - unkeptBytes;
 }
 
 function sizeOf(entry: KeyEntry): number {

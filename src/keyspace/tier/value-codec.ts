@@ -7,7 +7,12 @@
 
 import { assert } from "../../base/assert.ts";
 import { completed, type Sliced } from "../../base/slices.ts";
-import { type Collection, type PartWriter, skipsPerPause } from "../../values/collections/collection.ts";
+import {
+  type Collection,
+  type PartSteps,
+  type PartWriter,
+  skipsPerPause,
+} from "../../values/collections/collection.ts";
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import {
   attachValue,
@@ -56,6 +61,18 @@ export class ValueEncoder implements TableWriter {
     this.#skipCount = null;
     for (const _ of value.write(this)) this.#putTag(pause, 0);
     return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** The items of `encodeCollection` in pieces that end at pauses, of which each is valid until the next. The encoder has no other use meanwhile. */
+  *collectionPieces(value: Collection): Generator<Buffer, void, void> {
+    this.#length = 0;
+    this.#skipCount = null;
+    for (const _ of value.write(this)) {
+      if (this.#length < bytesPerStep) continue;
+      yield this.#bytes.subarray(0, this.#length);
+      this.#length = 0;
+    }
+    if (this.#length > 0) yield this.#bytes.subarray(0, this.#length);
   }
 
   /** The CRC-32 of what `encodeCollection` returns, in constant memory and with pauses. The encoder has no other use meanwhile. */
@@ -174,6 +191,17 @@ export function decodeCollection(form: number, bytes: Buffer): Collection {
   const step = collectionReaders[form]!(new ItemReader(bytes)).next();
   assert(step.done === true, "a whole value in the tier");
   return step.value;
+}
+
+/** The same for the result of `ValueEncoder.collectionPieces`. */
+export function decodePieces(form: number, pieces: Iterable<Buffer>): Collection {
+  let steps: PartSteps<Collection> | null = null;
+  for (const piece of pieces) {
+    const reader = new ItemReader(piece).until(piece.length);
+    const step = (steps ??= collectionReaders[form]!(reader)).next(reader);
+    if (step.done === true) return step.value;
+  }
+  assert(false, "the pieces of a whole value");
 }
 
 /** `pageFor` makes each page of the value. */

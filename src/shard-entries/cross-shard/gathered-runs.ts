@@ -1,5 +1,6 @@
 // Runs a whole transaction at its home, on the keys that have travelled there (gathering.ts).
 
+import { errorFor, errors } from "../../resp/errors.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { AllShardsView } from "../../engine/slots/all-shards-view.ts";
 import { needsOtherShards, type Obstacle } from "../../engine/slots/attempts.ts";
@@ -50,6 +51,9 @@ export function runGathered(
   );
 }
 
+/** Only the home's room is known there. So the keys of a shard that is full may grow by no more than this. Part of feature level 20. */
+const fullShardGrowthBytesMax = 64 * 1024;
+
 /** One round of a transaction, which takes effect only if it has had all that it needed; `run` is called once. */
 export class GatheredRound {
   readonly #context: DataContext;
@@ -61,6 +65,8 @@ export class GatheredRound {
   readonly #stubs: readonly Stub[] | null;
   readonly #readOnly: readonly NamedKey[];
   readonly #flushes: InnerCall[] = [];
+  readonly #isOtherShardFull: boolean;
+  #foreignBytesMax = Infinity;
   #view: AllShardsView | undefined;
   /** Set by `run`. */
   #finder!: Finder;
@@ -72,6 +78,7 @@ export class GatheredRound {
   ) {
     this.#context = context;
     this.#part = isFull === true ? { ...part, caller: { ...part.caller, noMemory: true } } : part;
+    this.#isOtherShardFull = isFull === true;
     this.#calls = foundCalls(context.commands, part.calls);
     this.#allKeys = allKeys ?? null;
     this.#gathering = new Gathering(context.keyspace, gathered, part, this.#calls);
@@ -84,6 +91,9 @@ export class GatheredRound {
     const { effects, keyspace } = context;
     const gathering = this.#gathering;
     keyspace.atTime(atMs, () => gathering.begin(effects, this.#stubs ?? []));
+    // Above maxmemory, a script that has started may add data, as in Redis.
+    if (this.#isOtherShardFull && context.attempts.needsLimits && keyspace.limits.memoryBytes === 0)
+      this.#foreignBytesMax = keyspace.atTime(atMs, () => gathering.foreignBytes) + fullShardGrowthBytesMax;
     const hasStubs = this.#stubs !== null;
     if (this.#allKeys !== null)
       this.#view = new AllShardsView(keyspace, this.#allKeys, gathering.isForeign, hasStubs);
@@ -143,6 +153,8 @@ export class GatheredRound {
     const failure = this.#finder.needs ?? refusal;
     if (failure !== null) return failure;
     if (this.#changesReadOnlyKey) return crossShardErrors.gatewayMayNotChange;
+    if (this.#foreignBytesMax < Infinity && this.#gathering.foreignBytes > this.#foreignBytesMax)
+      return errorFor.transactionDiscarded(errors.outOfMemory);
     const { changedBytes } = this.#gathering;
     // The changed keys go to the coordinator together with the replies.
     return changedBytes > travelBytesMax

@@ -229,7 +229,10 @@ export class TextBlocks {
     this.#contentBytes += roomFor(newBytes, narrowShift) - roomFor(bytes, narrowShift);
     const shift = shiftOf(address >>> placeBits);
     // A block that has lost records since a fork is not copied: if the others leave it too, they would take their memory three times.
-    const { sharesData } = this.#blocks.pageAt(address >>> placeBits);
+    // Nor is one with many dead bytes, because a savepoint is charged for live ones.
+    const page = this.#blocks.pageAt(address >>> placeBits);
+    const { sharesData } =
+      page.count * 8 < page.length * 7 ? this.#blocks.ownCount(address >>> placeBits) : page;
     if (roomFor(newBytes, shift) === roomFor(bytes, shift) && !sharesData) {
       writeText(this.#writable(address), valueFrom, value, long);
       return address;

@@ -31,7 +31,7 @@ export function announceCopyOf(bytes: number): void {
   announceCopy();
 }
 
-/** Sets the budget that is told of the sizes in `announceCopyOf`. */
+/** Sets the budget that gets the sizes of `announceCopyOf`. */
 export function reportCopiesTo(budget: Pick<MemoryBudget, "expect"> | null): void {
   memory = budget;
 }

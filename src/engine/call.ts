@@ -13,6 +13,8 @@ export interface Call extends SlottedCall, ReportedCall, ChangeSender {
   readonly returnable?: Returnable;
   /** Permissions and memory were checked when its cross-shard transaction was prepared, and other shards rely on it running. */
   readonly isAdmitted?: boolean;
+  /** Set where reading `origin` would make an object. */
+  readonly hasOrigin?: boolean;
   /** A transaction of one read, which the gateway counts as that read. */
   readonly standsForRead?: boolean;
 }

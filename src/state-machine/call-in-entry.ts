@@ -27,6 +27,10 @@ export class CallInEntry implements Call {
     return this.item.origin;
   }
 
+  get hasOrigin(): boolean {
+    return this.item.hasOrigin;
+  }
+
   /** Becomes the command at `offset` of `body`. */
   read(body: Uint8Array, offset: number, commands: CommandTable): void {
     const { item, views } = this;

@@ -115,12 +115,13 @@ export class Room implements OperationRoom {
     this.#earlierBytes = this.#earlierReplyBytes = this.#takenBytes = this.#replyBytes = 0;
   }
 
-  beginOperation({ caller, command, isAdmitted, origin }: Call, isServed: boolean): void {
+  beginOperation(call: Call, isServed: boolean): void {
+    const { caller, command, isAdmitted } = call;
     this.#earlierBytes += this.#netBytes;
     this.#earlierReplyBytes += this.#replyBytes;
     this.#mayBeRefused = mayBeRefused(command) && isAdmitted !== true;
     // Only one node knows where the client of a blocked command is.
-    const isDirect = (origin ?? null) === null && !isServed && this.part === "none";
+    const isDirect = !(call.hasOrigin ?? call.origin != null) && !isServed && this.part === "none";
     this.#replyBytesMax = isDirect ? replyBytesMax.direct : replyBytesMax.forwarded;
     this.#heldBytesMax = caller.replyBytesMax ?? Infinity;
     this.#forgetOperation();

@@ -58,7 +58,7 @@ const idOf = ({ keyspace }) => keyspace.shard.id;
 const repliesIn = (reply) => readOutcome(new TextReader(elementsIn(reply).map(textIn))).replies.join("");
 
 /** Two-phase commit as a coordinator does it. `parts` has the calls of each replica. Returns the error, or the replies of all parts. */
-function commit(replicas, parts, homeAt, isGathered = false) {
+export function commit(replicas, parts, homeAt, { isGathered = false, isFull = false } = {}) {
   const id = roundId(nowMs, { series: "abc", number: 0 });
   const home = replicas[homeAt];
   const end = (result) => {
@@ -94,7 +94,7 @@ function commit(replicas, parts, homeAt, isGathered = false) {
   const endings = new Map(replicas.map((replica) => [idOf(replica), ending]));
   const pieces = piecesOf(replicas[1].keyspace, farKeys);
   const gathered = isGathered ? [{ shardId: "far", keys: farKeys, pieces, existing: [] }] : [];
-  const decided = home.apply(commitArgs(nowMs, { id, endings, gathered, isGathered, allKeys: null }));
+  const decided = home.apply(commitArgs(nowMs, { id, endings, gathered, isGathered, isFull, allKeys: null }));
   if (decided.startsWith("-")) return end(decided);
   const other = replicas[1 - homeAt];
   const decision = home.keyspace.shard.transactions.decisions.get(id)?.get(idOf(other));
@@ -132,6 +132,7 @@ export const operations = {
     shardCount: 2,
     isTransaction: true,
     hasScript: true,
-    run: (replicas, args) => commit(replicas, [[inScript(args, [farCall, ...first])], []], 0, true),
+    run: (replicas, args) =>
+      commit(replicas, [[inScript(args, [farCall, ...first])], []], 0, { isGathered: true }),
   },
 };

@@ -10,7 +10,7 @@ import { reloaded } from "../../keyspace/reloaded.ts";
 import { sized } from "../../support/long-tests.ts";
 import { faults } from "./faults.ts";
 import { ObservedReplica } from "./observed-replica.ts";
-import { blocked, divide, farSetup, operations, setup } from "./operations.ts";
+import { blocked, commit, divide, farSetup, operations, setup } from "./operations.ts";
 
 /** A command with more charges of one kind is refused at the first ones, and at some later ones. */
 const pointsMax = sized({ quick: 5, long: 12 });
@@ -161,4 +161,26 @@ test("every kind of refusal has happened in every kind of operation that can mee
       .filter((each) => !refused.has(each)),
   );
   expect(missing).toEqual([]);
+});
+
+test.each([
+  [60_000, ["*$-1\r\n", ":1\r\n", ":3\r\n"]],
+  [70_000, ["-EXECABORT Transaction discarded because of", ":2\r\n", ":2\r\n"]],
+])("a script may add only little to the keys of another shard that is full: %d bytes", (bytes, expected) => {
+  const { replicas } = worldOf(
+    { hasEffects: false, isLarge: false, kind: "list", name: "rpush" },
+    { shardCount: 2 },
+  );
+  const script = [
+    "EVAL",
+    "redis.call('LPOP', 'jobs') redis.call('RPUSH', 'far', ARGV[1])",
+    "0",
+    "x".repeat(bytes),
+  ];
+  const reply = commit(replicas, [[script], []], 0, { isGathered: true, isFull: true });
+  expect([
+    reply.split(":")[0],
+    replicas[0].apply(["LLEN", "jobs"]),
+    replicas[1].apply(["LLEN", "far"]),
+  ]).toEqual(expected);
 });

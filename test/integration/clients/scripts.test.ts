@@ -36,7 +36,7 @@ redis.register_function('add', function(keys, args) return redis.call('RPUSH', k
   expect(new Set(await cluster.digests()).size).toBe(1);
 });
 
-long(scenario)("a script that does not end is stopped by all nodes at the same place", async (place) => {
+long(scenario)("a script that does not end is stopped and rolled back by all nodes", async (place) => {
   const cluster = await Cluster.form(place, 2);
   const leader = await cluster.leader();
   const client = await leader.connect();
@@ -45,7 +45,7 @@ long(scenario)("a script that does not end is stopped by all nodes at the same p
     "for i = 1, 1000 do redis.call('INCR', 'runs') end while true do local s = (''):rep(1e8) end";
   expect(await client.call("EVAL", script, "0")).toMatchObject({ kind: "error" });
   client.close();
-  expect(await (await cluster.settled()).ask("GET", "runs")).toBe("1000");
+  expect(await (await cluster.settled()).ask("GET", "runs")).toBeNull();
   expect(new Set(await cluster.digests()).size).toBe(1);
 });
 

@@ -25,6 +25,7 @@ long(scenario)(
 long(scenario)("vlot log warns of a command that --before cannot undo", async (place) => {
   const node = (await Cluster.form(place, 1, { flags: ["--log-max-file-size", "256kb"] })).nodes[0]!;
   for (let count = 0; count < 100; count++) await node.ask("SET", "key", "x".repeat(10_000));
+  await until("a snapshot", () => node.log.includes("Compacted the log"));
   // A later snapshot would take the last states away.
   await node.ask("CONFIG", "SET", "log-max-file-size", "1gb");
   await node.ask("SET", "key", "last");

@@ -71,7 +71,6 @@ export const readsStrings = plainWith({
 
 /** The string is changed in place, and may grow up to an offset. */
 export const editsString = plainWith({
-  copiedPages: 2,
   perCall: 60,
   perArgumentByte: copiedByte,
   perReplyValue: 20,

@@ -4,6 +4,7 @@
 //
 // A key that is removed leaves its record where it is, so deleting keys takes little memory. A value outside its record is held beside the
 // list: a string as it is, a collection by a fork. With a tier whose memory is used up, values go to disk instead.
+// So that a kept record can be moved, it has twice the position of its item, plus 1, where other records have their row, which is even.
 
 import { ByteRange } from "../../base/byte-range.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
@@ -12,15 +13,19 @@ import { collectSpares } from "../../values/pages/spare-data.ts";
 import { forkOf, pagedBytesOf, type Value } from "../../values/value.ts";
 import { KeyEntry } from "../key-entry.ts";
 import { withoutLeaving } from "../left-behind.ts";
-import { placeBits, placeMask } from "../records/blocks.ts";
+import { placeBits, placeMask, type Residents } from "../records/blocks.ts";
 import { type ColdValue, isLost } from "../records/cold-records.ts";
 import type { OpenCollections } from "../records/open-collections.ts";
-import { isApart, nameMask, nameShift, rawFlag } from "../records/record-layout.ts";
+import { isApart, kindMask, nameMask, nameShift, rawFlag } from "../records/record-layout.ts";
 import { hasOwnValue, headIn, lengthOfRecord, nameIn, valueIn } from "../records/saved-record.ts";
 import type { KeyStore } from "../table/key-store.ts";
 
 const chunkBytes = 32 * 1024;
 const itemBytes = 32;
+/** The position of an item counts units of 8 bytes. */
+const chunkUnits = chunkBytes / 8;
+/** Places for records that one step of `defragment` looks at. */
+const placesAtOnce = 1000;
 /** Set in the number of the store if the key has an entry in `#held`. */
 const heldFlag = 1 << 30;
 /** So many bytes of values stay in memory whatever the budget of a tier is. */
@@ -96,11 +101,29 @@ export class OldKeys {
     chunk.words[(at >>> 2) + 6] = this.#numberOf(keys) | (held === null ? 0 : heldFlag);
     chunk.words[(at >>> 2) + 7] = kept;
     if (keepsRecord) records.keptRow = row;
-    else if (kept === 0) copyRecord(keys, record, chunk, wordCount);
+    if (kept === 0) copyRecord(keys, record, chunk, wordCount);
+    else
+      records.blocks.words[kept >>> placeBits]![(kept & placeMask) << 2] =
+        2 * ((this.#chunks.length - 1) * chunkUnits + (at >>> 3)) + 1;
     chunk.length = (at + itemBytes + 4 * wordCount + 7) & ~7;
     if (held !== null) this.#held.push(held);
     if (hasLongName(head)) this.#longNames.push(entry.key);
     this.#needsFreeing ||= kept !== 0 || held !== null;
+  }
+
+  /** As `KeyRecords.defragment`, for a store with kept records. To be called between commands. */
+  defragment({ records: { blocks }, rows }: KeyStore, placeCount: number): void {
+    const residents: Residents = {
+      isUsed: (record) => (blocks.wordOf(record, 1) & kindMask) !== 0,
+      move: (record) => {
+        const owner = blocks.wordOf(record, 0);
+        const moved = blocks.move(record);
+        if ((owner & 1) === 0) return rows.setRecord(owner, moved);
+        const position = owner >>> 1;
+        this.#chunks[Math.floor(position / chunkUnits)]!.words[2 * (position % chunkUnits) + 7] = moved;
+      },
+    };
+    for (let left = placeCount; left > 0 && blocks.defragment(placesAtOnce, residents);) left -= placesAtOnce;
   }
 
   /** Puts each key in the place of what has its name now. A key that was removed gets `accessedMs`. `clear` has to follow. */

@@ -9,6 +9,7 @@ import { hashOfName } from "../removed-keys.ts";
 import type { KeyStore } from "../table/key-store.ts";
 import type { Timeline } from "../timeline.ts";
 import { KeptSizes } from "./kept-sizes.ts";
+import { limitDeadBytes } from "../../values/collections/text-blocks.ts";
 
 type Action = () => void;
 
@@ -36,6 +37,9 @@ export const deferredBytes = 128;
 const removalBytes = 24;
 /** A member of `SavedStore.unchanged`, while that set grows. */
 const unchangedBytes = 64;
+/** After so many changes, places that records have left are returned, and so many places are looked at for each change. */
+const defragmentingChangesMin = 1000;
+const placesPerChange = 8;
 
 /** From `Keyspace.beginSavepoint`; it ends with `release` or `rollBack`. All take time by what has changed. */
 export class Savepoint {
@@ -51,6 +55,7 @@ export class Savepoint {
   /** Keys with a higher version have changed since. */
   readonly #revision: number;
   #commandRevision = 0;
+  #defragmentedRevision: number;
   readonly #hadOpenCollections: boolean;
   readonly #stores: SavedStore[] = [];
   /** The key that was kept last. Most keys change before the next is found, and so need no place in `SavedStore.unchanged`. */
@@ -64,7 +69,8 @@ export class Savepoint {
 
   constructor(timeline: Timeline) {
     this.#timeline = timeline;
-    this.#revision = timeline.revision;
+    this.#revision = this.#defragmentedRevision = timeline.revision;
+    limitDeadBytes(true);
     this.#hadOpenCollections = timeline.openCollections.count > 0;
   }
 
@@ -74,6 +80,16 @@ export class Savepoint {
     if (changer === null) this.sizes.endCommand(revision !== this.#commandRevision);
     this.#commandRevision = revision;
     this.changer = changer;
+    if (changer === null && revision - this.#defragmentedRevision > defragmentingChangesMin)
+      this.#defragment();
+  }
+
+  /** A record that changes its size leaves a free place, which only records of that size can use. Nobody is charged for those. */
+  #defragment(): void {
+    const { oldKeys, revision } = this.#timeline;
+    for (const { keys } of this.#stores)
+      oldKeys.defragment(keys, placesPerChange * (revision - this.#defragmentedRevision));
+    this.#defragmentedRevision = revision;
   }
 
   // ── Keys. `lastSequence` is that of their database. ─────────────────────────────────────────────────────────────
@@ -172,6 +188,7 @@ export class Savepoint {
 
   #end(): void {
     this.#timeline.savepoint = null;
+    limitDeadBytes(false);
     this.#timeline.savedChangeCount += this.#timeline.revision - this.#revision;
     this.ended?.();
   }

@@ -26,7 +26,7 @@ const firstNumbers = 16;
 /** A first page with so many times more rows than are in use gets half of them. */
 const sparseness = 4;
 
-/** While texts leave sparse blocks, each change looks at so many rows. */
+/** While texts leave sparse blocks, each change moves up to so many, and looks at as many rows for each pass. */
 const rowsAtOnce = 16;
 /** The same when little space is left for new records. */
 const rowsAtOnceMax = 1024;
@@ -230,6 +230,7 @@ export class StringTable {
 
   /** Moves texts out of sparse blocks, if there are such: as many as `changes` are worth. */
   giveBack(changes: number): void {
+    if (this.texts.exceedsCharge) return this.#settleAll();
     for (let left = changes; left > 0; left--) {
       if (this.#unsettled === 0) {
         if (!this.texts.isSparse) return;
@@ -341,18 +342,28 @@ export class StringTable {
       this.#rows.set(0, pageOf(page.read().slice(0, page.length >>> 3), page.length >>> 1));
   }
 
+  /** O(n), after changes that have left a fixed share of the bytes dead. */
+  #settleAll(): void {
+    this.texts.beginLeaving();
+    this.#unsettled = this.#size;
+    while (this.#unsettled > 0) this.#settleSome();
+  }
+
   /** Goes from the last row to the first: a row only moves to a lower position, so none is missed. */
   #settleSome(): void {
     const { texts } = this;
-    const from = Math.min(this.#unsettled, this.#size);
-    this.#unsettled = Math.max(0, from - (texts.isScarce ? rowsAtOnceMax : rowsAtOnce));
-    for (let position = this.#unsettled; position < from; position++) {
-      const address = this.addressAt(position);
+    let movesLeft = texts.isScarce ? rowsAtOnceMax : rowsAtOnce;
+    let position = Math.min(this.#unsettled, this.#size);
+    const end = Math.max(0, position - movesLeft * texts.passCount);
+    while (position > end && movesLeft > 0) {
+      const address = this.addressAt(--position);
       if (!texts.isLeaving(address)) continue;
       const moved = texts.copyOut(address);
       if (this.onMove !== null) this.onMove(position, moved);
       this.#writableRows(position)[this.#placeOf(position)] = moved;
       texts.leave(address);
+      movesLeft--;
     }
+    this.#unsettled = position === 0 && texts.beginNextPass() ? this.#size : position;
   }
 }

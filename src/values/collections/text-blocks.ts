@@ -9,6 +9,7 @@
 //
 // A block is a page, whose `count` is its live bytes. A record that goes leaves dead bytes, and a block without live ones is freed. When
 // half of all is dead, the owner moves what is in sparse blocks, a few records with each change: `isSparse`, `isLeaving`, `copyOut`, `leave`.
+// The owner finds records in its own order, so the blocks become free only near the end of a pass. Each pass therefore empties only some.
 
 import { recordGarbage } from "../../base/command-garbage.ts";
 import { assert } from "../../base/assert.ts";
@@ -46,6 +47,12 @@ const scarceNumbers = blocksMax / 8;
 const growthShift = 2;
 const firstBlockBytes = 256;
 
+/** A pass of a compaction empties blocks with so many live bytes, unless that would take more passes than this. */
+const passBytes = 1024 * 1024;
+const passCountMax = 16;
+/** An operation is charged for its live bytes and an eighth more. So it may leave no more dead ones than one for so many. */
+const liveBytesPerDead = 12;
+
 const shortCharsMax = 0x7f;
 const charsMax = 1023;
 const longHead = 0xff;
@@ -54,6 +61,13 @@ const longRecordBytes = 5;
 const loopCharsMax = 64;
 
 const noBytes = Buffer.allocUnsafeSlow(0);
+
+let isInOperation = false;
+
+/** To be called when a savepoint begins and ends. */
+export function limitDeadBytes(isLimited: boolean): void {
+  isInOperation = isLimited;
+}
 
 /** The texts of one table. */
 export class TextBlocks {
@@ -69,6 +83,13 @@ export class TextBlocks {
   #usedBytes = 0;
   /** What texts and values take wherever they are: the same on every replica. */
   #contentBytes = 0;
+  /** The dead bytes that savepoints have left since the last fork, in blocks that no fork shares. */
+  #newDeadBytes = 0;
+  /** The running compaction removes those. */
+  #isThorough = false;
+  /** A pass empties the blocks whose numbers leave `#pass` when they are divided by `passCount`. */
+  #pass = 0;
+  passCount = 1;
   readonly #limits = textLimits();
 
   /** Without `numbers`, there is no text. */
@@ -122,6 +143,11 @@ export class TextBlocks {
   /** More than half of the bytes are dead, or more than a third while numbers are scarce. */
   get isSparse(): boolean {
     return this.#usedBytes > (this.isScarce ? 1.5 : 2) * this.#liveBytes + 4 * firstBlockBytes;
+  }
+
+  /** The running operation has left more dead bytes than its charge covers, so the owner has to compact at once. */
+  get exceedsCharge(): boolean {
+    return isInOperation && (this.#newDeadBytes - 4 * firstBlockBytes) * liveBytesPerDead > this.#liveBytes;
   }
 
   /** The address of `text`; `value` counts only where there are values. */
@@ -247,12 +273,22 @@ export class TextBlocks {
 
   /** To be called before records are moved, so that none is moved into a sparse block. */
   beginLeaving(): void {
+    this.#isThorough = this.exceedsCharge;
+    if (this.#isThorough) this.#newDeadBytes = 0;
+    this.passCount = Math.min(passCountMax, 1 + Math.floor(this.#liveBytes / passBytes));
+    this.#pass = this.passCount - 1;
     if (this.#isSparseBlock(this.#open)) this.#openAnother();
   }
 
-  /** Whether the record is in a sparse block, and so is to be moved. */
+  /** To be called after `isLeaving` was asked for all records. False if the compaction is over. */
+  beginNextPass(): boolean {
+    return this.#pass > 0 && --this.#pass >= 0;
+  }
+
+  /** Whether the record is in a sparse block that this pass empties, and so is to be moved. */
   isLeaving(address: number): boolean {
-    return address >>> placeBits !== this.#open && this.#isSparseBlock(address >>> placeBits);
+    const number = address >>> placeBits;
+    return number % this.passCount === this.#pass && number !== this.#open && this.#isSparseBlock(number);
   }
 
   /** Copies a record to the open block; its address there. The old one is good until `leave`. */
@@ -271,7 +307,9 @@ export class TextBlocks {
     const page = this.#blocks.pageAt(address >>> placeBits);
     const block = page.read();
     const { sharesData } = page;
+    const newDeadBytes = this.#newDeadBytes;
     this.#free(address, this.#endOfRecord(block, from) - from);
+    this.#newDeadBytes = newDeadBytes;
     // The blocks to which records move can have this memory. Otherwise a large deletion would need half as much again as it leaves.
     if (page.holders === 0 && page.pager === null && !sharesData) freeBytes(block);
   }
@@ -298,6 +336,7 @@ export class TextBlocks {
     fork.#liveBytes = this.#liveBytes;
     fork.#usedBytes = this.#usedBytes;
     fork.#contentBytes = this.#contentBytes;
+    this.#newDeadBytes = 0;
     return fork;
   }
 
@@ -319,7 +358,9 @@ export class TextBlocks {
 
   #isSparseBlock(number: number): boolean {
     const { count, length } = this.#blocks.pageAt(number);
-    return count * 4 < length * 3;
+    return this.#isThorough
+      ? count * 16 < length * 15 && !this.#blocks.isShared(number)
+      : count * 4 < length * 3;
   }
 
   /** The address of a new record in the open block. */
@@ -364,6 +405,9 @@ export class TextBlocks {
     this.#liveBytes -= room;
     // It is not free while the fork exists. So the memory is checked as often as for copies.
     if (sharesData) recordGarbage(room);
+    // With a tier, the blocks can leave the memory.
+    if (isInOperation && this.#blocks.pager === null && !this.#blocks.isShared(number))
+      this.#newDeadBytes = Math.max(0, this.#newDeadBytes + room - (count > room ? 0 : length));
     if (count > room) return void (this.#blocks.ownCount(number).count -= room);
     this.#usedBytes -= length;
     if (number !== this.#open) return this.#numbers.delete(number);

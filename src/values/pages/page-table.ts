@@ -44,6 +44,14 @@ export class PageTable<Data extends PageData> implements SharedPart {
     return this.pageAt(number).read();
   }
 
+  /** Whether a fork has the page too, or its data. */
+  isShared(number: number): boolean {
+    const page = this.pageAt(number);
+    return (
+      page.holders > 1 || page.sharesData || (number > 0 && this.#rows![number >>> rowShift]!.holders > 1)
+    );
+  }
+
   /** The page, which is not shared and so may be changed. */
   own(number: number): Page<Data> {
     if (number === 0) return (this.#first = (this.#first as Page<Data>).own());

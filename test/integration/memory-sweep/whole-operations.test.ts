@@ -282,3 +282,35 @@ for (const [name, { add, count, isOld, rewrites, size }] of Object.entries(outgr
     const sample = loopOf(`local at = at * ${count / 1000} assert(${isOld})`, 0, 1000);
     return async () => expect(await client.askAll([size, sample])).toEqual([count, 1]);
   });
+
+/** Each pass gives all values another length, so the places that they leave are of no use for the next one. */
+const resized = {
+  "small keys": {
+    count: 300_000,
+    write: "redis.call('SET', 'key:' .. at, pad(length))",
+    length: "redis.call('STRLEN', 'key:' .. at)",
+  },
+  "the fields of a hash": {
+    count: 300_000,
+    write: "redis.call('HSET', 'hash', at, pad(length))",
+    length: "redis.call('HSTRLEN', 'hash', at)",
+  },
+  "the fields of many hashes": {
+    count: 300_000,
+    write: "redis.call('HSET', 'hash:' .. at % 1000, at, pad(length))",
+    length: "redis.call('HSTRLEN', 'hash:' .. at % 1000, at)",
+  },
+};
+
+for (const [name, { count, length, write }] of Object.entries(resized))
+  counted(`a script that resizes ${name} again and again stays within its charge`, async (site) => {
+    const { client } = site;
+    await site.store(`local length = 400 ${write}`, count);
+    await site.settle();
+    const randomPasses = `local length = 400 + 17 * math.ceil((at + 1) / ${count})
+      local at = math.random(${count}) - 1 ${write}`;
+    const lastPass = `local length = 440 local at = at % ${count} * 7919 % ${count} ${write}`;
+    const script = `if at < ${5 * count} then ${randomPasses} else ${lastPass} end`;
+    expect(await client.ask(...loopOf(script, 0, 6 * count))).toBe(1);
+    return async () => expect(await client.ask(...loopOf(`assert(${length} == 440)`, 0, count))).toBe(1);
+  });

@@ -39,4 +39,7 @@ export const httpErrors = {
     "TIMEOUT The client has sent this command before and got no response. It may have been executed then, and was not executed again",
   notUtf8:
     "ERR The command was executed, but its reply is not valid UTF-8. To read binary data, send the header 'Upstash-Encoding: base64'",
+  // Manual: Only for a large reply whose response had begun. See [the HTTP API](http-api.md).
+  escapedBytes:
+    "ERR The command was executed, but its reply is not valid UTF-8. The result has such bytes as U+DC80 to U+DCFF. To read binary data, send the header 'Upstash-Encoding: base64'",
 } as const;

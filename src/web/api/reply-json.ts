@@ -3,6 +3,7 @@
 import { isAscii } from "node:buffer";
 import { textOf } from "../../base/byte-strings.ts";
 import { httpErrors } from "../../resp/http-errors.ts";
+import { ByteEscapes } from "./byte-escapes.ts";
 import { ReplyTokens } from "./reply-tokens.ts";
 import type { BodyFormat } from "./response-body.ts";
 import { ResponseBytes } from "./response-bytes.ts";
@@ -14,14 +15,18 @@ export type Encoding = "utf-8" | "base64";
 /** For each command of a request: null if the client gets a reply to it, or the error that takes its place. */
 export type Refusals = readonly (string | null)[];
 
-/** What a reply is written as. Clients decode every string from base64, except the reply `OK`. */
-type ReplyForm = "result" | "ok" | "error" | "not-utf8";
+/**
+ * What a reply is written as. Clients decode every string from base64, except the reply `OK`. An `unchecked` result was begun before it was
+ * known to be UTF-8.
+ */
+type ReplyForm = "result" | "unchecked" | "ok" | "error" | "not-utf8";
 
 /** The memory that each command takes in `#refusals` and `#forms`. */
 const bytesPerCommand = 16;
 
 /** The result follows the error, because the command may have removed it from the data. */
 const notUtf8Start = `{"error":${JSON.stringify(httpErrors.notUtf8)},"base64":`;
+const escapedEnd = `,"error":${JSON.stringify(httpErrors.escapedBytes)}`;
 
 const quote = 0x22;
 const comma = 0x2c;
@@ -35,7 +40,6 @@ export class ReplyJson implements BodyFormat {
   readonly heldBytes: number;
   /** The last reply that was begun is written as an error. */
   isError = false;
-  isBroken = false;
   readonly #encoding: Encoding;
   readonly #isArray: boolean;
   readonly #commandCount: number;
@@ -61,6 +65,8 @@ export class ReplyJson implements BodyFormat {
   /** Where that reply begins in the body. */
   #replyOffset = 0;
   #errorDecoder: TextDecoder | null = null;
+  /** Null unless that reply is `unchecked`. */
+  #escapes: ByteEscapes | null = null;
 
   /** Without `isArray` there is one command. */
   constructor(refusals: Refusals, encoding: Encoding, isArray: boolean) {
@@ -95,8 +101,6 @@ export class ReplyJson implements BodyFormat {
         if (tokens.isLastPart && !this.#utf8.end()) this.#nextForm = "not-utf8";
       } else if (kind === "simple" && tokens.depth === 0 && this.#statusText.length <= 2)
         this.#statusText += chunk.latin1Slice(from, to);
-      if (this.#inspection === "begun" && this.#nextForm === "not-utf8")
-        this.isBroken ||= this.#forms.at(-1) === "result";
       if (!tokens.endsReply) continue;
       if (this.#inspection !== "begun")
         this.#forms.push(this.#statusText === "OK" ? "ok" : this.#inspectedForm);
@@ -109,7 +113,8 @@ export class ReplyJson implements BodyFormat {
   beginEarly(): void {
     if (this.#inspection !== "within") return;
     this.#inspection = "begun";
-    this.#forms.push(this.#inspectedForm);
+    const form = this.#inspectedForm;
+    this.#forms.push(form === "result" && this.#encoding === "utf-8" ? "unchecked" : form);
   }
 
   get #inspectedForm(): ReplyForm {
@@ -128,7 +133,8 @@ export class ReplyJson implements BodyFormat {
       if (!tokens.next(chunk)) break;
       if (this.#form !== "ok") this.#writeToken(chunk);
       if (!tokens.endsReply) continue;
-      if (this.#form === "result" || this.#form === "not-utf8") this.output.byte(objectEnd);
+      if (this.#escapes?.hasEscaped === true) this.output.text(escapedEnd);
+      if (this.#form !== "ok" && this.#form !== "error") this.output.byte(objectEnd);
       this.#endAnswer();
     }
     return tokens.offset;
@@ -158,7 +164,8 @@ export class ReplyJson implements BodyFormat {
     const form = this.#forms[this.#begunReplyCount++]!;
     this.#form = form;
     this.isError = form === "error" || form === "not-utf8";
-    if (form === "result") output.text('{"result":');
+    this.#escapes = form === "unchecked" ? new ByteEscapes(output) : null;
+    if (form === "result" || form === "unchecked") output.text('{"result":');
     else if (form === "ok") output.text('{"result":"OK"}');
     else if (form === "not-utf8") output.text(notUtf8Start);
     return true;
@@ -187,7 +194,8 @@ export class ReplyJson implements BodyFormat {
     const { from, to, isFirstPart, isLastPart } = this.#tokens;
     if (isFirstPart) output.byte(quote);
     if (this.#encoding === "base64" || this.#form === "not-utf8") output.base64(chunk, from, to);
-    else output.escaped(chunk, from, to);
+    else if (this.#escapes === null) output.escaped(chunk, from, to);
+    else this.#escapes.write(chunk.subarray(from, to), isLastPart);
     if (!isLastPart) return;
     output.endBase64();
     output.byte(quote);

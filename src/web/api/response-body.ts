@@ -22,8 +22,6 @@ export interface BodyFormat {
   inspect(chunk: Buffer): void;
   /** The reply that has been inspected in part has to be encoded before its rest arrives. */
   beginEarly?(): void;
-  /** The rest of such a reply does not fit what has been written of it. */
-  readonly isBroken?: boolean;
   /** Writes until `output` is full, and returns how many bytes of the chunk it has used. An empty chunk writes what needs no reply. */
   encode(chunk: Buffer): number;
   /** No more replies come. False if the body cannot be completed, because a part of an unfinished reply has been sent. */
@@ -109,13 +107,9 @@ export class ResponseBody implements ReplyReader {
   }
 
   take(chunk: Buffer): number {
-    const { client, clock, format } = this.#options;
+    const { client, format } = this.#options;
     client.peek(this.#inspectedBytes, this.#inspect);
     if (client.isWithinReply) format.beginEarly?.();
-    if (format.isBroken === true) {
-      clock.endOfTurn(() => client.close());
-      return 0;
-    }
     const takenBytes = format.encode(chunk);
     this.#inspectedBytes -= takenBytes;
     this.wake();

@@ -3,6 +3,12 @@
 const continuationMin = 0x80;
 const continuationMax = 0xbf;
 
+/** The number of bytes in a valid character that begins with this one. */
+export function characterLengthOf(byte: number): number {
+  return byte < 0x80 ? 1 : byte < 0xe0 ? 2 : byte < 0xf0 ? 3 : 4;
+}
+
+/** For one text after the other: `add` its parts, then `end`. */
 export class Utf8Check {
   #isValid = true;
   /** How many bytes the current character lacks, and the range of the next one. */
@@ -38,7 +44,7 @@ export class Utf8Check {
 
   #beginCharacter(byte: number): void {
     if (byte < 0xc2 || byte > 0xf4) this.#isValid = false;
-    this.#missingCount = byte < 0xe0 ? 1 : byte < 0xf0 ? 2 : 3;
+    this.#missingCount = characterLengthOf(byte) - 1;
     // These exclude overlong forms, surrogates, and code points above U+10FFFF.
     this.#min = byte === 0xe0 ? 0xa0 : byte === 0xf0 ? 0x90 : continuationMin;
     this.#max = byte === 0xed ? 0x9f : byte === 0xf4 ? 0x8f : continuationMax;

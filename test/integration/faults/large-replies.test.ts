@@ -42,6 +42,12 @@ if (canLimitMemory())
       const url = `http://127.0.0.1:${httpPort}/lpop/jobs/${jobCount}`;
       const response = await fetch(url, { headers: { authorization: "Bearer any" } });
       expect(areAllJobs((await response.json()).result)).toBeTrue();
+
+      await fill();
+      await client.ask("LSET", "jobs", "900", "binary \xff");
+      const { error, result } = await (await fetch(url, { headers: { authorization: "Bearer any" } })).json();
+      expect([error, result[900]]).toEqual([expect.stringContaining("UTF-8"), "binary \udcff"]);
+      expect(areAllJobs(result.with(900, jobOf(900)))).toBeTrue();
       expect(killed()).toEqual([]);
     },
   );

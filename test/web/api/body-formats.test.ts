@@ -99,28 +99,52 @@ test("ReplyJson writes what JSON.stringify does, wherever the replies are cut", 
 });
 
 /** What a format makes of a reply whose first `count` bytes come before it has to begin. */
-function begunEarly(value, count) {
+function begunEarly(value, count, pieceLength = () => Infinity) {
   const buffer = new ReplyBuffer();
   write(buffer, value);
   const bytes = Buffer.from(buffer.takeAll());
   const format = new ReplyJson([null], "utf-8", false);
-  for (const part of [bytes.subarray(0, count), bytes.subarray(count)]) {
+  const chunks = [];
+  for (let at = 0; at < bytes.length;) {
+    const part = bytes.subarray(at, at + (at === 0 ? count : pieceLength()));
     format.inspect(part);
     format.beginEarly();
-    if (format.isBroken) return "broken";
-    expect([format.canBegin(false), format.encode(part)]).toEqual([true, part.length]);
+    expect(format.canBegin(false)).toBeTrue();
+    for (const end = at + part.length; at < end; chunks.push(format.output.take()))
+      at += format.encode(bytes.subarray(at, end));
   }
-  expect(format.isComplete).toBeTrue();
-  return JSON.parse(format.output.take().toString());
+  const body = Buffer.concat(chunks);
+  expect([format.isComplete, isUtf8(body)]).toEqual([true, true]);
+  return JSON.parse(body.toString());
 }
 
-test("ReplyJson begins a reply whose rest has yet to arrive, and breaks off if that is not UTF-8", () => {
+/** The byte string that a string with escaped bytes stands for. */
+const unescaped = (text) =>
+  text.replaceAll(/([\udc80-\udcff])|[^\udc80-\udcff]+/gu, (part, byte) =>
+    byte === undefined ? utf8(part) : String.fromCharCode(byte.charCodeAt(0) - 0xdc00),
+  );
+
+test("ReplyJson begins a reply whose rest has yet to arrive, and escapes later bytes that are not UTF-8", () => {
   for (let count = 1; count < 12; count++) {
     for (const value of [["ab", [7, utf8("é")]], "a long text", { error: "ERR a long text" }])
       expect(begunEarly(value, count)).toEqual(answerTo(value, "utf-8"));
-    expect(begunEarly(["ab", "\xff"], count)).toBe("broken");
+    expect(begunEarly(["ab", `\xff${utf8("é")}\xe2\x82`, "c"], count)).toEqual({
+      result: ["ab", "\udcffé\udce2\udc82", "c"],
+      error: httpErrors.escapedBytes,
+    });
   }
   expect(begunEarly(["\xff", "ab"], 12)).toEqual({ error: httpErrors.notUtf8, base64: ["/w==", "YWI="] });
+});
+
+test("ReplyJson loses no byte of a reply that it has begun, wherever that is cut", () => {
+  const invalid = ["\xff", "\x80", "\xc3", "\xf0\x9f\x98", "\xed\xb2\x80", "\xc0\xaf"];
+  for (let seed = 0; seed < sized({ quick: 100, long: 3000 }); seed++) {
+    const random = new SeededRandom(seed);
+    const texts = Array.from({ length: 4 }, () => textFrom(random, seed % 2 === 0 ? invalid : []));
+    const { error, result } = begunEarly(texts, 1, piecesFrom(random));
+    const isValid = texts.every((text) => isUtf8(bytesOf(text)));
+    expect([seed, result.map(unescaped), error === undefined]).toEqual([seed, texts, isValid]);
+  }
 });
 
 test("EventStream writes one line for each message, wherever the replies are cut", () => {

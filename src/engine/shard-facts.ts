@@ -54,7 +54,7 @@ export interface ShardFacts {
   permitsGateway?(args: readonly string[], rights: GatewayRights, dbIndex: number): boolean;
   /** The arguments with which a call runs that `permitsGateway`, if some of the user's limits can be enforced only then. */
   restrictedForGateway?(args: readonly string[], rights: GatewayRights): readonly string[];
-  /** A gateway may send the call again after it was executed, so a refusal must not say that it had no effect. */
+  /** A coordinator may send the call again after it was executed, so a refusal must not say that it had no effect. */
   readonly decidesTransaction?: true;
 
   /** Divides a call into one call for each shard: for those that have its keys, or for all if the command has no keys. */

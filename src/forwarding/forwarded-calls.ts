@@ -181,7 +181,10 @@ export class ForwardedCalls {
     if (outcome.kind === "moved") proxy.redirected(outcome.slot, outcome.address);
     open.skipped = isReturned ? open.skipped + 1 : 0;
     if (outcome.kind === "unknown") open.atTimeout = outcome;
-    const isResent = open.call.isRepeatable === true ? isTransient(outcome) : isUnexecuted;
+    const isResent =
+      open.call.isRepeatable === true
+        ? isTransient(outcome) || this.#staysUnknown(open, outcome)
+        : isUnexecuted;
     if (!isResent) this.#end(open, outcome);
     else if (clock.monotonicMs() >= open.untilMs) this.#end(open, open.atTimeout);
     else {
@@ -189,6 +192,15 @@ export class ForwardedCalls {
       clock.endOfTurn(() => this.#forget(open));
       clock.endOfTurn(() => open.isClosed || this.#wait(open));
     }
+  }
+
+  /** An earlier copy of the call may have committed a transaction. An error, such as OOM for a large request, is only about this copy. */
+  #staysUnknown({ atTimeout, call }: OpenCall, { kind }: CallOutcome): boolean {
+    if (atTimeout.kind !== "unknown" || kind === "done") return false;
+    const found = this.#options.commands.lookup(call.args);
+    return (
+      found.kind === "command" && found.command.scope === "data" && found.command.decidesTransaction === true
+    );
   }
 
   #wait(open: OpenCall): void {

@@ -217,6 +217,25 @@ describe.each(kinds)("a %s that has to hold the reply of a write", (kind) => {
   });
 });
 
+test.each([
+  "WATCH {a}n; MULTI; LPOP {a}jobs 30; EXEC",
+  "MULTI; LPOP {a}jobs 30; INCR {b}n; EXEC",
+  `EVAL ${script} 2 {a}jobs {b}n`,
+])("no error follows %s if the gateway's memory is taken for good after the write has run", (lines) => {
+  for (const waitMs of sized({ quick: [0], long: [0, 20, 700, 1400] }))
+    for (const leftBytes of [0, megabyte]) {
+      const site = shardedWorldOf("gateway");
+      site.leave(40 * megabyte);
+      site.whole.network.throttle(site.leader.name, site.entrance.name, 16);
+      const { all } = slowClient(site, ...lines.split("; "));
+      const { keyspace } = site.leader.process.node;
+      site.whole.runUntil("the pop", () => keyspace.db(0).peek("{a}jobs") === undefined);
+      site.whole.run(waitMs);
+      site.leave(leftBytes);
+      expect(all().at(-1)).toMatch(/^(closed|\[?jobs)/);
+    }
+});
+
 long(test)("the replies of all shards count together", () => {
   const site = shardedWorldOf("gateway");
   site.fill("{b}jobs");

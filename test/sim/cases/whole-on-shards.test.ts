@@ -1,0 +1,64 @@
+// Operations on two shards, of which one meets a limit or loses its leader: they run on both shards or on neither, and the reply says which.
+
+import { expect, test } from "bun:test";
+import { GatewayWorld } from "../gateways/gateway-world.ts";
+
+const megabyte = 2 ** 20;
+
+/** {a} is in the first shard, and {b} in the second. `talk` is a connection to a gateway. */
+function siteOf(machines, settings = {}) {
+  const world = new GatewayWorld({
+    shards: 2,
+    machines,
+    settings: { standalone: "yes", ...settings },
+  }).form();
+  world.migrate("b", 1);
+  const gateway = world.addGateway();
+  return { world, whole: world.whole, gateway, talk: world.talk(gateway) };
+}
+
+/** Other programs take all but `bytes` of the machine's memory. */
+function leave({ memory, process }, bytes) {
+  Object.assign(memory, { limitBytes: 64 * megabyte, otherBytes: 0 });
+  process.server.memoryBudget.measure();
+  memory.otherBytes = process.server.memoryBudget.spareBytes - bytes;
+  process.server.memoryBudget.measure();
+}
+
+/** The first shard has a list of 18 MB, whose reply no replica keeps. */
+function siteWithLargeList() {
+  const site = siteOf(3);
+  for (let count = 0; count < 6; count++) site.talk.ask(`RPUSH {a}jobs ${"j".repeat(3 * megabyte)}`);
+  site.talk.ask("SETRANGE {b}text 3000000 x");
+  return site;
+}
+
+const script = "redis.call('rename', KEYS[2], KEYS[3]) return redis.call('lpop', KEYS[1], 6)";
+const largePops = {
+  script: [`EVAL "${script}" 3 {a}jobs {b}text {a}text`],
+  transaction: ["MULTI", "DEL {b}text", "LPOP {a}jobs 6", "EXEC"],
+};
+
+test.each([
+  ["script", "leader", true],
+  ["script", "link", true],
+  ["script", "leader", false],
+  ["transaction", "leader", true],
+  ["transaction", "link", false],
+])(
+  "a %s with a large reply gets no error when its %s is lost after the commit; short of memory: %p",
+  (kind, lost, isShort) => {
+    const { gateway, talk, whole, world } = siteWithLargeList();
+    const { leader, machines } = world.shards[0];
+    whole.network.throttle(leader.name, gateway.name, 200);
+    talk.send(...largePops[kind]);
+    whole.runUntil("the pop", () => leader.process.node.keyspace.db(0).peek("{a}jobs") === undefined);
+    whole.run(100);
+    if (isShort) for (const machine of machines) leave(machine, megabyte);
+    if (lost === "leader") leader.kill();
+    else while (whole.network.breakOne(new Set([leader.name, gateway.name])));
+    expect(talk.ask().at(-1).slice(0, 100)).toBe("lost");
+    whole.run(5000);
+    expect(world.talk(gateway).ask("EXISTS {a}jobs", "EXISTS {b}text")).toEqual(["0", "0"]);
+  },
+);

@@ -70,8 +70,6 @@ const add = seriesCommand({
 const splitBySeries: Splitter = (call, layout) => {
   const { args } = call;
   if (args.length % 3 !== 1) return { steps: [], merge: () => errorReply(errorFor.wrongArity("ts.madd")) };
-  // It is refused as a whole. In a pipeline, the other shards would store their samples.
-  if (args.some((arg, at) => at % 3 === 2 && (parseInteger(arg) ?? 0) > timeMax)) return null;
   return {
     steps: stepsByShard(call, layout, (all) => [args[0]!, ...all.flatMap((at) => args.slice(at, at + 3))]),
     merge(replies) {

@@ -1,7 +1,8 @@
 // Runs a series of pipelined commands of one connection, which go to several shards, as one transaction. The series of all connections
 // that have the same user and protocol, and need no further shard, share a transaction, one at a time, so they do not wait for each other's locks. Series
 // that only read first try a read without locks. What cannot be done this way is handed back, to be sent shard after shard.
-// Series with scripts have transactions of their own, which may commit only their first commands (pipeline-trial.ts).
+// Series with scripts have transactions of their own. Those, and any with a call that `hasRefusableShares`, are tried first, and may commit
+// only their first commands (pipeline-trial.ts).
 
 import { callback, startTask, type Task } from "../../base/task.ts";
 import { unconditional } from "../../engine/slots/conditions.ts";
@@ -29,6 +30,14 @@ export interface PipelinedCall extends FoundCall {
   readonly shardIds: readonly ShardId[];
   /** For a command with keys on several shards: one step for each of `shardIds`. */
   readonly split: KeySplit | null;
+}
+
+/**
+ * Whether a limit could stop the call on one of its shards and not on another. The work of a share that changes values depends on those
+ * values; a share that only replaces or removes keys is never stopped.
+ */
+export function hasRefusableShares({ command, split }: Pick<PipelinedCall, "command" | "split">): boolean {
+  return split !== null && command.keySpecs.some(({ flags }) => flags.includes("RW"));
 }
 
 export interface Series {
@@ -65,7 +74,7 @@ const batchWeight = 8;
 
 /** What a transaction has done. */
 export interface Executed {
-  /** The encoded replies of the first calls. The other calls, which only a series with scripts can have, were not executed. */
+  /** The encoded replies of the first calls. The other calls, which only a trial can leave, were not executed. */
   readonly replies: readonly string[];
   /** Those calls were left only because the transaction had reached its limits. */
   readonly isFull: boolean;
@@ -136,7 +145,8 @@ export class PipelineBatches {
     const { plan, replies } = planOf(batch, session.keyspace().shard?.id ?? "");
     const findings = new Findings();
     const trial = new PipelineTrial(session, batch);
-    const tryParts = batch[0]!.hasScripts ? { tryParts: trial.run.bind(trial) } : {};
+    const { hasScripts } = batch[0]!;
+    const tryParts = hasScripts || calls.some(hasRefusableShares) ? { tryParts: trial.run.bind(trial) } : {};
     let readMs = Infinity;
     let result: AttemptResult = "again";
     for (let count = 0; count < attemptsMax && result === "again"; count++) {
@@ -151,13 +161,12 @@ export class PipelineBatches {
     const { callCount, isFull } = trial;
     if (result === "alone") return { replies: [], isFull };
     // It may have waited too long for the locks of other nodes.
-    if (typeof result === "string" && batch[0]!.hasScripts)
-      this.scriptThreshold.raise(session.clock.monotonicMs());
+    if (typeof result === "string" && hasScripts) this.scriptThreshold.raise(session.clock.monotonicMs());
     if (typeof result === "string") return "unavailable";
     const { kind, reply } = result;
     const all = replies() ?? (kind === "unknown" ? calls.map(() => reply) : null);
     if (all === null) return "refused";
-    if (trial.roundTripMs < Infinity && callCount === calls.length)
+    if (hasScripts && trial.roundTripMs < Infinity && callCount === calls.length)
       this.#weigh(batch, Math.min(readMs, trial.roundTripMs), trial.waitingCount);
     return { replies: all.slice(0, callCount), isFull };
   }

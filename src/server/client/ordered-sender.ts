@@ -15,6 +15,7 @@ import {
   batchBytesMax,
   batchCallsMax,
   type BatchResult,
+  hasRefusableShares,
   type PipelinedCall,
 } from "../../coordination/cross-shard/pipeline-batches.ts";
 import { scriptRoundsMin } from "../../coordination/cross-shard/script-threshold.ts";
@@ -71,8 +72,8 @@ export class OrderedSender {
   /** A script that only reads is under way. It may have to be sent again with more keys, and must not see a later write then. */
   #hasOpenRead = false;
   #pausedUntilMs = 0;
-  /** Until then, scripts join no transaction. */
-  #scriptsPausedUntilMs = 0;
+  /** Until then, commands that need a trial join no transaction. */
+  #trialsPausedUntilMs = 0;
   /** Grows by an eighth with each transaction that succeeds. */
   #callsMax = batchCallsMax;
 
@@ -122,7 +123,7 @@ export class OrderedSender {
       return false;
     const roundsMin = coordinator.pipelines.scriptThreshold.roundsAt(startedMs);
     const takesScripts =
-      this.unsent.length * (1 + relayRounds) >= roundsMin && startedMs >= this.#scriptsPausedUntilMs;
+      this.unsent.length * (1 + relayRounds) >= roundsMin && startedMs >= this.#trialsPausedUntilMs;
     let series = this.#series(takesScripts && coordinator.takesPipelinedScripts);
     if (series.hasScripts && series.roundCounts.at(-1)! < roundsMin) series = this.#series(false);
     const { calls, hasScripts, roundCounts, sizeBytes } = series;
@@ -166,7 +167,7 @@ export class OrderedSender {
     this.#callsMax = Math.min(batchCallsMax, this.#callsMax + (this.#callsMax >> 3));
     const isCut = replies.length < places.length && !result.isFull;
     if (isCut && (series.roundCounts[replies.length - 1] ?? 0) < scriptRoundsMin)
-      this.#scriptsPausedUntilMs = this.#endOfPause(tookMs);
+      this.#trialsPausedUntilMs = this.#endOfPause(tookMs);
     answered(places.slice(0, replies.length), replies);
   }
 
@@ -189,7 +190,7 @@ export class OrderedSender {
     for (const place of this.unsent) {
       if (calls.length === this.#callsMax || sizeBytes + place.sizeBytes > batchBytesMax) break;
       const call = this.#callOf(place);
-      if (call === null) break;
+      if (call === null || (nowMs < this.#trialsPausedUntilMs && hasRefusableShares(call))) break;
       const { command, shardIds, split } = call;
       const scripts = command.runsOthers === true ? pipelinedScriptsOf(client.context.commands, call) : [];
       const mayJoin = ({ args }: FoundCall): boolean =>

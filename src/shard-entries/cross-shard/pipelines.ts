@@ -148,7 +148,7 @@ export function runSeparately(
     else if (found.command.scope !== "data" || (found.isWrite && !context.isLogged))
       buffer.error(errorFor.unknownCommand(args));
     else {
-      // It may be this shard's share of a command, whose other shares run whatever happens here.
+      // It may be this shard's share of a command, whose other shares run whatever happens here. If a limit could stop it, it was tried.
       const isAdmitted = rules.widensPipelines && found.isWrite && found.command.split !== undefined;
       const own = heldBytesLeft === undefined ? caller : { ...caller, replyBytesMax: heldBytesLeft };
       const call = { command: found.command, args, dbIndex, caller: own, isAdmitted };

@@ -2,6 +2,7 @@
 // as before and the reply is the error, or all is as after an unlimited run.
 
 import { expect, test } from "bun:test";
+import { hasRefusableShares } from "../../../src/coordination/cross-shard/pipeline-batches.ts";
 import { goesThroughLog } from "../../../src/engine/command.ts";
 import { textIn } from "../../../src/engine/slots/encoded-replies.ts";
 import { callsOf, dataCommands, kindsOf } from "../../integration/memory-sweep/calls.ts";
@@ -146,6 +147,26 @@ test.each(writes.map(([name]) => name))("%s runs whole or not at all", (name) =>
             checkReplicas(given, operations[operationName], args);
         }
       }
+});
+
+test("a write that splits by key is tried in a pipeline, unless it draws nothing from its budget", () => {
+  const untried = writes.filter(
+    ([, command]) =>
+      command.split !== undefined &&
+      command.keySpecs.length > 0 &&
+      !hasRefusableShares({ command, split: {} }),
+  );
+  expect(untried.length).toBeGreaterThan(0);
+  for (const [name] of untried)
+    for (const kind of kindsOf(name))
+      for (const args of callsOf(name, kind, smallSize, true))
+        for (const fault of [faults["steps of a command"], faults["memory of a command"]]) {
+          const world = worldOf({ hasEffects: true, isLarge: false, kind, name }, operations.alone);
+          expect(
+            fault.chargesOf(() => world.run(args)),
+            name,
+          ).toEqual([]);
+        }
 });
 
 function canMeet(faultName, { hasScript, isTransaction }) {

@@ -25,6 +25,43 @@ function leave({ memory, process }, bytes) {
   process.server.memoryBudget.measure();
 }
 
+const samplesOf = (key, count, timeAt) =>
+  Array.from({ length: count }, (_, at) => `${key} ${timeAt(at)} 1`).join(" ");
+
+test.each(["ab", "ba"])(
+  "a pipelined TS.MADD whose share exceeds the budget stores nothing: %s",
+  ([one, other]) => {
+    const { gateway, talk } = siteOf(1);
+    const [small, large] = [`{${one}}s`, `{${other}}s`];
+    talk.ask(`TS.CREATE ${small}`, `TS.CREATE ${large} CHUNK_SIZE 65536`);
+    talk.ask(`TS.MADD ${samplesOf(large, 20_000, (at) => 2 * at)}`);
+    const { counts } = gateway.serving.gateway.coordinator;
+    const { commits } = counts;
+    const fitting = (time) => `TS.MADD ${small} ${time} 1 ${large} ${time} 1`;
+    expect(talk.ask(fitting(50_000), fitting(50_001), fitting(50_002))).toHaveLength(3);
+    expect(counts.commits - commits).toBeLessThan(3);
+
+    const tooMuch = `TS.MADD ${small} 60000 1 ${samplesOf(large, 1000, (at) => 2 * at + 1)}`;
+    const replies = talk.ask(
+      "INCR {a}n",
+      "INCR {b}n",
+      fitting(50_003),
+      tooMuch,
+      fitting(50_004),
+      "INCR {a}n",
+    );
+    expect(replies.map((reply) => reply.slice(0, 14))).toEqual([
+      "1",
+      "1",
+      "[50003, 50003]",
+      expect.stringMatching(/^-ERR /),
+      "[50004, 50004]",
+      "2",
+    ]);
+    expect(talk.ask(`TS.GET ${small}`, `TS.RANGE ${large} 1 1`)).toEqual(["[50004, 1]", "[]"]);
+  },
+);
+
 /** The first shard has a list of 18 MB, whose reply no replica keeps. */
 function siteWithLargeList() {
   const site = siteOf(3);

@@ -56,6 +56,7 @@ import {
   type TriedEnding,
 } from "./attempt.ts";
 import { awaitEvictions, type WrittenShard } from "./eviction-waits.ts";
+import { growthLimitsOf } from "../../shard-entries/cross-shard/growth-limits.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { homeForPop, homeReplyLimitOf, refusalOfReply, travelBytesMaxOf } from "./held-replies.ts";
 import { idDigits, type Rounds } from "./rounds.ts";
@@ -376,6 +377,7 @@ export class TwoPhaseCommit {
         .entries()
         .some(([shardId, { isFull }]) => isFull === true && shardId !== plan.home),
       stubs: plan.gathering?.values == null ? null : this.#stubs,
+      growthLimits: growthLimitsOf(this.#prepared),
     });
     this.#renewal.commit(plan.home, args);
     this.#mayBeCommitted = true;

@@ -160,6 +160,11 @@ export class Room implements OperationRoom {
     return !this.isOn || takenBytes <= this.#entry.dataBytesWith(2);
   }
 
+  /** As `AllowanceInUse.dataBytesWith`, after the entry's earlier operations. */
+  dataBytesWith(reserveCount: number): number {
+    return this.#entry.dataBytesWith(reserveCount) - this.#earlierBytes;
+  }
+
   grow(bytes: number): void {
     this.#reserveCount = Math.min(this.#reserveCount, 2);
     if (this.#keyspace.savepoint !== null) this.check(0, bytes * memoryFactor);

@@ -11,11 +11,12 @@ import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import { type Changes, Gathering } from "./gathering.ts";
+import { fullShardGrowthBytesMax } from "./growth-limits.ts";
 import type { AllKeys, Commit, Stub } from "./messages.ts";
 import { type Finder, NeedsFinder } from "./needs.ts";
 import { runCalls } from "./parts.ts";
 import { type PartResult, scopeOf, type StoredPart } from "./stored-parts.ts";
-import { prefixOfCalls, tooLargeError, travelBytesMax } from "./travelling-values.ts";
+import { prefixOfCalls, sizeOfKeys, tooLargeError, travelBytesMax } from "./travelling-values.ts";
 import { ValueNeedsFinder } from "./value-needs.ts";
 
 export interface GatheredResult extends PartResult {
@@ -51,9 +52,6 @@ export function runGathered(
   );
 }
 
-/** Only the home's room is known there. So the keys of a shard that is full may grow by no more than this. Part of feature level 20. */
-const fullShardGrowthBytesMax = 64 * 1024;
-
 /** One round of a transaction, which takes effect only if it has had all that it needed; `run` is called once. */
 export class GatheredRound {
   readonly #context: DataContext;
@@ -65,8 +63,10 @@ export class GatheredRound {
   readonly #stubs: readonly Stub[] | null;
   readonly #readOnly: readonly NamedKey[];
   readonly #flushes: InnerCall[] = [];
-  readonly #isOtherShardFull: boolean;
-  #foreignBytesMax = Infinity;
+  /** The keys of each shard that is short of space, and by how much they may grow. */
+  readonly #limited: readonly { readonly keys: readonly NamedKey[]; readonly growthBytesMax: number }[];
+  /** For each of those, the size that its keys may have at the end. */
+  #sizesMax: readonly number[] = [];
   #view: AllShardsView | undefined;
   /** Set by `run`. */
   #finder!: Finder;
@@ -74,11 +74,17 @@ export class GatheredRound {
   constructor(
     context: DataContext,
     part: StoredPart,
-    { allKeys, gathered, isFull, readOnly, stubs }: Commit,
+    { allKeys, gathered, growthLimits, isFull, readOnly, stubs }: Commit,
   ) {
     this.#context = context;
     this.#part = isFull === true ? { ...part, caller: { ...part.caller, noMemory: true } } : part;
-    this.#isOtherShardFull = isFull === true;
+    // A coordinator of 0.19 tells only that some shard is full.
+    const defaultBytes =
+      isFull === true && (growthLimits?.size ?? 0) === 0 ? fullShardGrowthBytesMax : undefined;
+    this.#limited = (context.attempts.needsLimits ? gathered : []).flatMap(({ keys, shardId }) => {
+      const growthBytesMax = growthLimits?.get(shardId) ?? defaultBytes;
+      return growthBytesMax === undefined ? [] : [{ keys, growthBytesMax }];
+    });
     this.#calls = foundCalls(context.commands, part.calls);
     this.#allKeys = allKeys ?? null;
     this.#gathering = new Gathering(context.keyspace, gathered, part, this.#calls);
@@ -91,9 +97,9 @@ export class GatheredRound {
     const { effects, keyspace } = context;
     const gathering = this.#gathering;
     keyspace.atTime(atMs, () => gathering.begin(effects, this.#stubs ?? []));
-    // Above maxmemory, a script that has started may add data, as in Redis.
-    if (this.#isOtherShardFull && context.attempts.needsLimits && keyspace.limits.memoryBytes === 0)
-      this.#foreignBytesMax = keyspace.atTime(atMs, () => gathering.foreignBytes) + fullShardGrowthBytesMax;
+    this.#sizesMax = this.#limited.map(
+      ({ growthBytesMax, keys }) => keyspace.atTime(atMs, () => sizeOfKeys(keyspace, keys)) + growthBytesMax,
+    );
     const hasStubs = this.#stubs !== null;
     if (this.#allKeys !== null)
       this.#view = new AllShardsView(keyspace, this.#allKeys, gathering.isForeign, hasStubs);
@@ -153,7 +159,7 @@ export class GatheredRound {
     const failure = this.#finder.needs ?? refusal;
     if (failure !== null) return failure;
     if (this.#changesReadOnlyKey) return crossShardErrors.gatewayMayNotChange;
-    if (this.#foreignBytesMax < Infinity && this.#gathering.foreignBytes > this.#foreignBytesMax)
+    if (this.#limited.some(({ keys }, at) => sizeOfKeys(this.#context.keyspace, keys) > this.#sizesMax[at]!))
       return errorFor.transactionDiscarded(errors.outOfMemory);
     const { changedBytes } = this.#gathering;
     // The changed keys go to the coordinator together with the replies.

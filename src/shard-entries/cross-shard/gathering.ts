@@ -155,14 +155,6 @@ export class Gathering {
       : null;
   }
 
-  /** The size of the other shards' keys that are here. */
-  get foreignBytes(): number {
-    return sizeOfKeys(
-      this.#keyspace,
-      this.#gathered.flatMap(({ keys }) => keys),
-    );
-  }
-
   /** The changed keys are too large to be sent back. */
   get isTooLarge(): boolean {
     return this.changedBytes > travelBytesMax;

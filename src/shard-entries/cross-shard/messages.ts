@@ -13,7 +13,7 @@
 //   RAFT.RESERVE, RAFT.RELEASE             the same in the log, with a place among the blocked clients
 //
 // The optional fields came with feature level 16, and are written last. Requests have them only if their id is that of a round, and replies only if they are set.
-// Those about stubs came with level 17. They follow all others, and are left out unless they are set.
+// Those about stubs came with level 17. They follow all others, and are left out unless they are set. So are the limits on growth, of level 20.
 
 import type { UsedKeys } from "../../engine/shard-facts.ts";
 import type { KeysOfShards } from "../../engine/slots/all-shards-view.ts";
@@ -151,6 +151,8 @@ export interface Prepared {
   readonly isFull?: boolean;
   /** For `Prepare.stubRequest`. `guessedBytes` is the size of all guessed values, sent or not. */
   readonly stubbed?: { readonly stubs: readonly Stub[]; readonly guessedBytes: number } | null;
+  /** By how much the home may make the shard's keys grow. Only with `stubbed`, and only if the shard is short of space. */
+  readonly growthBytesMax?: number | undefined;
   /** The size of the replies when the calls were tried. It is written first, and only for a request with a reply limit. */
   readonly replyBytes?: number | undefined;
 }
@@ -204,6 +206,8 @@ export interface Commit {
   readonly isFull?: boolean;
   /** Those of all other shards, for a round with stubs. */
   readonly stubs?: readonly Stub[] | null;
+  /** `Prepared.growthBytesMax` of the other shards that have one. Only with `stubs`. */
+  readonly growthLimits?: ReadonlyMap<ShardId, number>;
   /** Gathered keys that must not change. The home's leader adds them to a gateway's request, from feature level 18 on. */
   readonly readOnly?: readonly NamedKey[] | null;
 }
@@ -294,11 +298,13 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
   writer.text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
   writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
   writer.keys(prepared.existing).textList(prepared.owners);
-  const { isFull, listed, needs, stubbed } = prepared;
+  const { growthBytesMax, isFull, listed, needs, stubbed } = prepared;
   if (listed == null && needs == null && isFull !== true && stubbed == null) return writer.texts;
   writer.optional(listed, (keys) => writeKeysOfShards(writer, keys));
   writeNeeds(writer, needs).flag(isFull === true);
-  return (stubbed == null ? writer : writeStubs(writer, stubbed.stubs).number(stubbed.guessedBytes)).texts;
+  if (stubbed == null) return writer.texts;
+  writeStubs(writer, stubbed.stubs).number(stubbed.guessedBytes);
+  return (growthBytesMax === undefined ? writer : writer.number(growthBytesMax)).texts;
 }
 
 /** The inverse of `preparedTexts`. */
@@ -319,6 +325,7 @@ export function readPrepared(reader: TextReader): Prepared {
     needs: readNeeds(reader),
     isFull: !reader.isAtEnd && reader.flag(),
     stubbed: reader.isAtEnd ? null : { stubs: readStubs(reader), guessedBytes: reader.number() },
+    growthBytesMax: reader.isAtEnd ? undefined : reader.number(),
   };
 }
 
@@ -377,7 +384,11 @@ export function commitArgs(clockMs: number, commit: Commit): readonly string[] {
   if (roundOf(id) === null) return writer.texts;
   writer.flag(commit.isGathered === true).flag(commit.isFull === true);
   writer.optional(commit.allKeys, (all) => writeKeysOfShards(writer, all).keys(all.listings));
-  return (commit.stubs == null ? writer : writeStubs(writer, commit.stubs)).texts;
+  if (commit.stubs == null) return writer.texts;
+  writeStubs(writer, commit.stubs);
+  const limits = [...(commit.growthLimits ?? [])];
+  if (limits.length > 0) writer.list(limits, ([shardId, bytes]) => writer.text(shardId).number(bytes));
+  return writer.texts;
 }
 
 /** It follows the id, where older builds expect a number. */
@@ -404,6 +415,7 @@ export function readCommit(reader: TextReader): Commit {
     isFull: !reader.isAtEnd && reader.flag(),
     allKeys: reader.optional(() => ({ ...readKeysOfShards(reader), listings: reader.keys() })),
     stubs: reader.isAtEnd ? null : readStubs(reader),
+    growthLimits: new Map(reader.isAtEnd ? [] : reader.list(() => [reader.text(), reader.number()] as const)),
   };
 }
 

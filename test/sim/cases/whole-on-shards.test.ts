@@ -1,6 +1,7 @@
 // Operations on two shards, of which one meets a limit or loses its leader: they run on both shards or on neither, and the reply says which.
 
 import { expect, test } from "bun:test";
+import { errors } from "../../../src/resp/errors.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 
 const megabyte = 2 ** 20;
@@ -61,6 +62,59 @@ test.each(["ab", "ba"])(
     expect(talk.ask(`TS.GET ${small}`, `TS.RANGE ${large} 1 1`)).toEqual(["[50004, 1]", "[]"]);
   },
 );
+
+/** It runs on the first shard, which has the larger value. */
+const moveJob = (key, bytes) =>
+  `EVAL "redis.call('lpop', KEYS[1]) redis.call('strlen', KEYS[2]) return redis.call('setrange', KEYS[3], ARGV[1], 'x')" 3 {a}jobs {a}text ${key} ${bytes - 1}`;
+
+function siteWithJobs(settings) {
+  const site = siteOf(1, settings);
+  site.talk.ask(`RPUSH {a}jobs ${"job ".repeat(500)}`, "SETRANGE {a}text 1000000 x");
+  return site;
+}
+
+test.each(["0", "1gb"])(
+  "a script adds little to a shard whose machine is full, with maxmemory %s",
+  (maxmemory) => {
+    const { talk, whole, world } = siteWithJobs({ maxmemory });
+    const { leader } = world.shards[1];
+    leave(leader, 20 * megabyte);
+    whole.run(500);
+    leave(leader, leader.process.node.member.memory.keptBytes - 100_000);
+    whole.run(500);
+    const outOfMemory = `-${errors.outOfMemory}`;
+    expect(talk.ask("SET {b}k v", moveJob("{b}k", megabyte), "LLEN {a}jobs", "EXISTS {b}k")).toEqual([
+      outOfMemory,
+      outOfMemory,
+      "500",
+      "0",
+    ]);
+    let count = 0;
+    while (count < 400 && talk.ask(moveJob(`{b}${count}`, 50_000))[0] !== outOfMemory) count++;
+    expect(count).toBeWithin(1, 100);
+    expect(talk.ask("LLEN {a}jobs", moveJob("{b}small", 100))).toEqual([`${500 - count}`, "100"]);
+  },
+);
+
+test("a script adds no more to another shard than that has left", () => {
+  const { talk, whole, world } = siteWithJobs();
+  leave(world.shards[1].leader, 12 * megabyte);
+  whole.run(500);
+  expect(talk.ask(moveJob("{b}k", 14 * megabyte), moveJob("{b}k", megabyte), "LLEN {a}jobs")).toEqual([
+    `-${errors.outOfMemory}`,
+    `${megabyte}`,
+    "499",
+  ]);
+});
+
+test("a script that has started may add to a shard that is only above maxmemory", () => {
+  const { talk } = siteWithJobs({ maxmemory: "2mb" });
+  talk.ask("SETRANGE {b}text 1500000 x", "SETRANGE {b}more 1500000 x");
+  expect(talk.ask("SET {b}k v", moveJob("{b}k", megabyte))).toEqual([
+    `-${errors.outOfMemory}`,
+    `${megabyte}`,
+  ]);
+});
 
 /** The first shard has a list of 18 MB, whose reply no replica keeps. */
 function siteWithLargeList() {

@@ -108,13 +108,13 @@ export class Edit implements Tree {
 
   /** Before `replace`: copies the containers around these matches that a fork shares. Their `Match` objects then have the copies. */
   ownPlaces(matches: readonly Match[]): void {
-    if (!this.#document.isShared) return;
+    if (!this.#mayCopy) return;
     for (const { parent } of matches) if (parent !== null) this.#own(parent);
   }
 
   /** As `ownPlaces`, and also for changes within the selected values. */
   ownValues(matches: readonly Match[]): void {
-    if (this.#document.isShared) for (const match of matches) this.#own(match);
+    if (this.#mayCopy) for (const match of matches) this.#own(match);
   }
 
   /** From now on only `replace` and `setMember` may change the document, other documents may be used, and `end` or `undo` must follow. */
@@ -189,6 +189,11 @@ export class Edit implements Tree {
     const shrunkBytes = Math.max(0, this.#startBytes - this.#size.memoryBytes);
     this.#willCopy?.(Math.max(0, this.#removedBytes - shrunkBytes));
     this.#document.store(this.#root, this.#size);
+  }
+
+  /** Replicas differ in whether the document is shared, so `#willCopy` is told of the same containers in either case. */
+  get #mayCopy(): boolean {
+    return this.#announced !== null || this.#document.isShared;
   }
 
   #subtract(value: Json): void {

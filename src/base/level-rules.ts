@@ -278,6 +278,8 @@ export const ruleLevels = {
 
   /** An operation that a limit stops is rolled back whole. Its savepoint and its reply count against its memory. */
   undoesOperations: 20,
+  /** A follower's acknowledgements tell whether its values can move to a tier. */
+  reportsTier: 20,
   /** A forwarding link adapts to the memory of its receiver, which may pause a large reply although the leader is short of memory. */
   passesLargeReplies: 20,
   /** A forwarded request and its log entry may state the largest reply that the sender can hold. */

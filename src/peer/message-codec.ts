@@ -58,8 +58,9 @@ export function encodeMessage(message: FramedMessage): HeaderField[] {
       const { success, matchIndex, rejectedIndex, hintIndex, hintTerm, round, full, leaseEndMs, diskMs } =
         message;
       // A header has no space for another field, and a response with a capacity is a success, which has no hint.
-      const hint = message.capacityBytes ?? hintIndex;
-      const fields = [from, to, term, success, matchIndex, rejectedIndex, hint, hintTerm, round, full];
+      const index = message.capacityBytes ?? hintIndex;
+      const hinted = message.unusedTierBytes ?? hintTerm;
+      const fields = [from, to, term, success, matchIndex, rejectedIndex, index, hinted, round, full];
       if (message.memoryBytes !== undefined) {
         const { growthBytes = noGrowthLimit, loading, memoryBytes } = message;
         return [...fields, leaseEndMs ?? 0, diskMs ?? 0, loading === true, growthBytes, memoryBytes];
@@ -185,8 +186,10 @@ function readAppendEntriesResponse(reader: FieldReader): AppendEntriesResponse {
   const memory = reader.hasMore ? { memoryBytes: reader.count("memoryBytes") } : null;
   const hasCapacity = memory !== null && message.success && message.hintIndex > 0;
   const capacity = hasCapacity ? { hintIndex: 0, capacityBytes: message.hintIndex } : null;
+  const tier =
+    hasCapacity && message.hintTerm > 0 ? { hintTerm: 0, unusedTierBytes: message.hintTerm } : null;
   const loading = isLoading ? ({ loading: true } as const) : null;
-  return { ...message, leaseEndMs, diskMs, ...loading, ...growth, ...memory, ...capacity };
+  return { ...message, leaseEndMs, diskMs, ...loading, ...growth, ...memory, ...capacity, ...tier };
 }
 
 function readRequestVote(reader: FieldReader): RequestVote {

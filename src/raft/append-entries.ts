@@ -187,7 +187,10 @@ function withGrowth(state: RaftState, response: AppendEntriesResponse): AppendEn
 function withMemory(state: RaftState, response: AppendEntriesResponse): AppendEntriesResponse {
   const memoryBytes = state.memoryBytes();
   if (memoryBytes === Infinity) return response;
-  const { logsAllowance, reportsMemory } = rulesAt(levelOf(state.memberships.effective));
+  const { logsAllowance, reportsMemory, reportsTier } = rulesAt(levelOf(state.memberships.effective));
+  const unusedTierBytes = reportsTier ? state.unusedTierBytes() : Infinity;
+  if (unusedTierBytes < Infinity)
+    return { ...response, memoryBytes, capacityBytes: state.capacityBytes(), unusedTierBytes };
   if (logsAllowance) return { ...response, memoryBytes, capacityBytes: state.capacityBytes() };
   return reportsMemory ? { ...response, memoryBytes } : response;
 }

@@ -115,7 +115,8 @@ function isResponse(response: AppendEntriesResponse): boolean {
     !isCount(diskMs) ||
     !isCount(response.growthBytes ?? 0) ||
     !isCount(response.memoryBytes ?? 0) ||
-    !isCount(response.capacityBytes ?? 0)
+    !isCount(response.capacityBytes ?? 0) ||
+    !isCount(response.unusedTierBytes ?? 0)
   )
     return false;
   return isCount(hintIndex) && isCount(hintTerm) && hintTerm <= response.term;

@@ -74,9 +74,10 @@ export interface RaftOptions extends RaftTuning {
   readonly room: Room;
   /** As `AppendEntriesResponse.growthBytes`, or Infinity; asked for each answer. Without it there is no limit. */
   readonly growthBytes?: () => number;
-  /** The same for `AppendEntriesResponse.memoryBytes` and `capacityBytes`. */
+  /** The same for `AppendEntriesResponse.memoryBytes`, `capacityBytes` and `unusedTierBytes`. */
   readonly memoryBytes?: () => number;
   readonly capacityBytes?: () => number;
+  readonly unusedTierBytes?: () => number;
   readonly random: Random;
   /** The monotonic clock now, in milliseconds; later calls hand in later times. */
   readonly nowMs: number;

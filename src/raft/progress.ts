@@ -43,6 +43,8 @@ export class Progress {
   /** The same for its memory. */
   memoryBytes: number | null = null;
   capacityBytes: number | null = null;
+  /** Only with a capacity. Infinity without a tier. */
+  unusedTierBytes = Infinity;
   /** Figure 3.1's matchIndex: all up to here equals the leader's log and is on the follower's disk. */
   matchIndex: LogIndex = 0;
   /** Figure 3.1's nextIndex: the first entry of the next message. */

@@ -233,6 +233,7 @@ export function handleAppendEntriesResponse(state: RaftState, response: AppendEn
     progress.growthBytes = response.growthBytes ?? Infinity;
     progress.memoryBytes = response.memoryBytes ?? Infinity;
     progress.capacityBytes = response.capacityBytes ?? Infinity;
+    progress.unusedTierBytes = response.unusedTierBytes ?? Infinity;
   }
   if (response.success) noteMatch(state, progress, response.matchIndex);
   else noteRejection(state, progress, response);

@@ -32,6 +32,13 @@ export class ReportedSpace {
     return this.#state.peers.leastReportedBytes(ownBytes, this.#silentSinceMs, capacityBytesOf);
   }
 
+  /** The most `AppendEntriesResponse.unusedTierBytes` of any member that answers, and has a capacity below `capacityBytes`. */
+  mostUnusedTierBytes(ownBytes: number, capacityBytes: number): number {
+    return -this.#state.peers.leastReportedBytes(-ownBytes, this.#silentSinceMs, (progress) =>
+      (capacityBytesOf(progress) ?? Infinity) < capacityBytes ? -progress.unusedTierBytes : null,
+    );
+  }
+
   get #silentSinceMs(): number {
     return this.#state.nowMs - resendAfterHeartbeats * this.#state.heartbeatIntervalMs;
   }

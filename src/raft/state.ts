@@ -66,6 +66,7 @@ export class RaftState {
   readonly growthBytes: () => number;
   readonly memoryBytes: () => number;
   readonly capacityBytes: () => number;
+  readonly unusedTierBytes: () => number;
   /** As told by `Raft.setLoading`. */
   isLoading = false;
   /** When a message of the current leader last came; `-Infinity` when there is none to be loyal to. */
@@ -150,6 +151,7 @@ export class RaftState {
     this.growthBytes = options.growthBytes ?? (() => Infinity);
     this.memoryBytes = options.memoryBytes ?? (() => Infinity);
     this.capacityBytes = options.capacityBytes ?? (() => 0);
+    this.unusedTierBytes = options.unusedTierBytes ?? (() => Infinity);
     this.resetElectionDeadline();
   }
 

@@ -258,6 +258,8 @@ export interface AppendEntriesResponse extends MessageBase {
   readonly memoryBytes?: number;
   /** With that: the size of the data at which its memory would be used up; never 0. From feature level 19 on. */
   readonly capacityBytes?: number;
+  /** With that, if it has a tier: what more values may take of its memory before some move to disk; never 0. From feature level 20 on. */
+  readonly unusedTierBytes?: number;
 }
 
 export interface RequestVote extends MessageBase {

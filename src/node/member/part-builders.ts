@@ -22,6 +22,7 @@ import { TemporaryIndexes } from "../search/temporary-indexes.ts";
 import { Compactor } from "../snapshots/compactor.ts";
 import { SnapshotExchange } from "../snapshots/snapshot-exchange.ts";
 import { Tiering } from "../tier/tiering.ts";
+import { unusedTierBytesOf } from "../space/entry-allowance.ts";
 
 /** The first request id is drawn below this, which leaves enough ids for the lifetime of a process. */
 const requestIdsMax = 2 ** 48;
@@ -208,10 +209,11 @@ export function newExchange(member: ClusterMember, options: ClusterMemberOptions
 /** What the member's acknowledgements say of its disk and its memory. */
 export function spaceReportsOf(
   member: ClusterMember,
-): Pick<RaftOptions, "capacityBytes" | "growthBytes" | "memoryBytes"> {
+): Pick<RaftOptions, "capacityBytes" | "growthBytes" | "memoryBytes" | "unusedTierBytes"> {
   return {
     growthBytes: () => (member.witness === null ? member.space.reportedGrowthBytes : Infinity),
     memoryBytes: () => member.memory.reportedGrowthBytes,
     capacityBytes: () => member.memory.reportedCapacityBytes,
+    unusedTierBytes: () => unusedTierBytesOf(member.replica.stateMachine.keyspace),
   };
 }

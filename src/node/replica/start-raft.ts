@@ -24,7 +24,7 @@ export interface RaftStart {
 export function startRaft(
   start: RaftStart,
   room: LogRoom,
-  space: Pick<RaftOptions, "capacityBytes" | "growthBytes" | "memoryBytes">,
+  space: Pick<RaftOptions, "capacityBytes" | "growthBytes" | "memoryBytes" | "unusedTierBytes">,
 ): Raft {
   const { config, clock, random, files } = start;
   const { identity, log, hardState, snapshots } = files;

@@ -1,9 +1,10 @@
 // The allowance that a leader writes into each entry: what its commands may use of the memory, and of disks that are nearly full.
 // engine/limits/allowance.ts says how the replicas apply it.
 
-import { type Allowance, newAllowance } from "../../engine/limits/allowance.ts";
+import { type Allowance, newAllowance, resident } from "../../engine/limits/allowance.ts";
 import type { ClusterMember } from "../member/cluster-member.ts";
 import type { GrowthLimit } from "./growth-limit.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 
 type Member = Pick<ClusterMember, "memory" | "raft" | "replica" | "rules" | "space">;
 
@@ -11,6 +12,11 @@ type Member = Pick<ClusterMember, "memory" | "raft" | "replica" | "rules" | "spa
 const memoryReserveShare = 1 / 4;
 /** The shares of a disk's margin for the first reserve, and for each of the others. */
 const diskShares = { first: 1 / 8, other: 1 / 16 } as const;
+
+/** As `AppendEntriesResponse.unusedTierBytes`; Infinity without a tier. */
+export function unusedTierBytesOf({ tier }: Keyspace): number {
+  return tier === null ? Infinity : Math.max(1, Math.floor(tier.budgetBytes - tier.memoryBytes));
+}
 
 /** One for each member. */
 export class EntryAllowance {
@@ -25,9 +31,10 @@ export class EntryAllowance {
 
   /** For the entry that is proposed now; null if nothing limits it. It is valid until the next call. O(members). */
   next(): Allowance | null {
-    const { memory, replica, rules } = this.#member;
+    const { memory, raft, replica, rules } = this.#member;
     if (!rules.logsAllowance) return null;
-    const { dataBytes, tier } = replica.stateMachine.keyspace;
+    const { keyspace } = replica.stateMachine;
+    const { dataBytes } = keyspace;
     const ownBytes = memory.spareBytesAt(dataBytes);
     if (ownBytes === Infinity && !this.#diskGrowth.isReached) return null;
     const allowance = this.#allowance;
@@ -35,7 +42,13 @@ export class EntryAllowance {
     allowance.lacksDisk = false;
     this.#limitMemory(ownBytes);
     // The values that a tier has yet to take into memory count in full.
-    const unusedBytes = tier === null ? Infinity : Math.max(0, tier.budgetBytes - tier.memoryBytes);
+    let unusedBytes = unusedTierBytesOf(keyspace);
+    // So do all values on a follower without a tier, unless it has the memory for that.
+    if (unusedBytes < Infinity && rules.reportsTier)
+      unusedBytes = raft.space.mostUnusedTierBytes(
+        unusedBytes,
+        dataBytes + allowance.workBytes / resident.share,
+      );
     allowance.isTiered = unusedBytes < allowance.dataBytes / 2;
     if (allowance.isTiered) allowance.dataBytes -= unusedBytes;
     if (this.#diskGrowth.isReached) this.#limitDisk();

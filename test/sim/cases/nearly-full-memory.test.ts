@@ -237,3 +237,24 @@ test("a follower that has freed its keys for a snapshot that it cannot read gets
   world.runUntil("it has caught up", () => keyCountOf(follower) === 60);
   world.settle();
 });
+
+test.each([
+  ["all nodes have", ["n1", "n2", "n3"], 1, "1"],
+  ["only the leader has", ["n1"], 1, "-OOM"],
+  ["a follower with much memory lacks", ["n1", "n2"], 100, "1"],
+])(
+  "a script may rewrite more than the memory holds only if each node can bear it: %s a tier",
+  (_, tiered, factor, reply) => {
+    const settingsOf = (name) => (tiered.includes(name) ? { "tier-memory": "1mb" } : {});
+    const world = new VirtualWorld({ seed: 3, machines: 3, settingsOf, isWatched: false });
+    world.formCluster();
+    const each = (call) => ["EVAL", `for at = 1, 4000 do redis.call(${call}) end return 1`, "0"];
+    expect(ask(world, ...each("'SET', at, string.rep('x', 3000)"))).toBe("1");
+    world.run(1000);
+    for (const machine of world.machines)
+      machine.memory.limitBytes =
+        (stateOf(machine).keyspace.residentBytes + 8_000_000) * (machine.name === "n3" ? factor : 1);
+    world.run(6000);
+    expect(ask(world, ...each("'SETRANGE', at, 0, 'y'"))).toStartWith(reply);
+  },
+);

@@ -1,6 +1,6 @@
 // Stepwise slot migrations between two logs, with the real driver, while clients change collections of all types.
 
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { gossipArgs } from "../../src/shard-entries/shard-entries.ts";
@@ -20,6 +20,7 @@ import { strayPageCount } from "../support/page-audit.ts";
 import { EffectLog } from "../engine/effects/effect-log.ts";
 import { Log } from "./random-moves.ts";
 import { sized } from "../support/long-tests.ts";
+import { ChunkWriter } from "../../src/keyspace/snapshots/snapshot-chunk.ts";
 
 /** `K` stands for the slot's tag, `N` for a random number. */
 const writes = [
@@ -324,6 +325,33 @@ test("a snapshot has the staged keys as they were when it began", () => {
   loader.finish();
   expect(stateDigest(loaded)).toBe(digest);
 });
+
+test.each(["without", "with"])(
+  "a snapshot %s the pauses of 0.19 has a staged hash with a field TTL",
+  (pauses) => {
+    const migration = new Migration(1);
+    const { keyspace } = migration.target;
+    const fields = Array.from({ length: 20_000 }, (_, at) => [`f${at}`, "v"]).flat();
+    const staging = () => keyspace.stagings.get("m");
+    migration.stepUntil(() => staging() !== undefined);
+    const hash = new Log("hash");
+    hash.run(["HSET", "h", ...fields], 0);
+    hash.run(["HPEXPIREAT", "h", "9000000000000", "FIELDS", "1", "f0"], 0);
+    staging().largeKeys(0).set("{a}ttl", hash.keyspace.db(0).find("h").value.fork());
+    const { bulkSlice } = ChunkWriter.prototype;
+    const spy = spyOn(ChunkWriter.prototype, "bulkSlice").mockImplementation(function (bytes, from, to) {
+      if (pauses === "with" && to - from > 10_000) this.text("");
+      bulkSlice.call(this, bytes, from, to);
+    });
+    const chunks = Array.from(keyspaceChunks(keyspace), (chunk) => chunk.slice());
+    spy.mockRestore();
+    const loaded = new Keyspace(databaseCount);
+    const loader = snapshotLoader(loaded);
+    for (const chunk of chunks) loader.load(chunk);
+    loader.finish();
+    expect(stateDigest(loaded)).toBe(stateDigest(keyspace));
+  },
+);
 
 test.each(["before", "after"])(
   "what a snapshot kept of staged keys is freed if it ends %s the migration",

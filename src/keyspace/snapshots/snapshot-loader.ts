@@ -127,6 +127,11 @@ export class KeyspaceLoader {
     if (this.#keyspace.shard !== null) this.#keyspace.shard.pastSinceMs = clockMs;
   }
 
+  /** The end marker has been loaded. */
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
   #keepWithin(tier: LoadingTier, chunkBytes: number): void {
     const value = this.#partialValue;
     if (value !== null && value.pagedBytes >= pagedBytesMin) attachValue(value, tier.pages);

@@ -53,12 +53,19 @@ export function* writeStagings(
       for (const sum of sums) writer.number(sum);
       writer.number(incomingCount);
       yield;
-      for (const chunks of [chunksIn(incoming), [first], rest, [new Uint8Array()]])
+      // As strings, which the runtime frees late, the chunks of a large key would take 100 MB.
+      for (const chunk of chunksIn(incoming)) {
+        writer.bulkSlice(chunk, 0, chunk.length);
+        yield;
+      }
+      for (const chunks of [[first], rest])
         for (const chunk of chunks) {
-          // As strings, which the runtime frees late, the chunks of a large key would take 100 MB.
-          writer.bulkSlice(bufferOf(chunk), 0, chunk.length);
+          // An empty one is a pause here, and the end for the reader.
+          if (chunk.length > 0) writer.bulkSlice(bufferOf(chunk), 0, chunk.length);
           yield;
         }
+      writer.text("");
+      yield;
     }
   } finally {
     for (const { incoming, rest } of frozen) {
@@ -115,8 +122,9 @@ export function* readStagings(
     for (;;) {
       reader = yield* more(reader);
       const chunk = reader.text();
-      if (chunk === "") break;
-      loader.load(bytesOf(chunk));
+      // Versions up to 0.19 have also written empty chunks before the end.
+      if (chunk === "" && loader.hasEnded) break;
+      if (chunk !== "") loader.load(bytesOf(chunk));
     }
     loader.finish();
   }

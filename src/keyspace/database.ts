@@ -407,10 +407,8 @@ export class Database {
     const timeline = this.#timeline;
     const { savepoint } = timeline;
     const old = this.#keys;
-    const drop = (): void => {
-      timeline.removedKeys?.addFlushed(this.index, old);
-      timeline.discarded.add(old);
-    };
+    const drop = (): void => timeline.discarded.add(old);
+    timeline.recordFlush(this.index, old);
     timeline.openCollections.close();
     this.#keys = new KeyStore(timeline.openCollections);
     if (savepoint === null) drop();

@@ -9,13 +9,12 @@
 
 import { byteAt, type ByteString } from "../base/byte-range.ts";
 import { more, type PartReader, type PartSteps, type PartWriter } from "../values/collections/collection.ts";
-import type { KeyStore } from "./table/key-store.ts";
 
 const ways = 8;
 const bucketCountMin = 4;
 const bucketCountMax = 16_384;
 /** A flush records this many of the newest keys by name. */
-const flushedKeysMax = 256;
+export const flushedKeysMax = 256;
 
 const { MAX_SAFE_INTEGER } = Number;
 
@@ -53,19 +52,9 @@ export class RemovedKeys {
     this.#put(hash, version);
   }
 
-  /** All keys of the database are about to be removed. */
-  addFlushed(dbIndex: number, { order, records, rows }: KeyStore): void {
-    let count = 0;
-    let versionMin = Infinity;
-    for (const row of order.descendingFrom(MAX_SAFE_INTEGER)) {
-      if (count++ === flushedKeysMax) {
-        // The rest were created before all of these, and so before any of their versions.
-        this.#unknownUpTo[dbIndex] = Math.max(this.#unknownUpTo[dbIndex]!, versionMin - 1);
-        return;
-      }
-      this.add(dbIndex, records.nameOf(row), rows.versionOf(row));
-      versionMin = Math.min(versionMin, rows.versionOf(row));
-    }
+  /** Keys of the database that were created up to `revision` have been removed without being recorded. */
+  addUnknown(dbIndex: number, revision: number): void {
+    this.#unknownUpTo[dbIndex] = Math.max(this.#unknownUpTo[dbIndex]!, revision);
   }
 
   swapped(dbIndex: number, revision: number): void {

@@ -12,7 +12,7 @@ import type { KeyRows } from "./records/key-rows.ts";
 import { OpenCollections } from "./records/open-collections.ts";
 import { DiscardedKeys } from "./table/discarded-keys.ts";
 import type { KeyStore } from "./table/key-store.ts";
-import type { RemovedKeys } from "./removed-keys.ts";
+import { flushedKeysMax, type RemovedKeys } from "./removed-keys.ts";
 import { OldKeys } from "./savepoint/old-keys.ts";
 import type { Savepoint } from "./savepoint/savepoint.ts";
 import type { Staging } from "./staging.ts";
@@ -95,6 +95,19 @@ export class Timeline {
   recordRemoval(dbIndex: number, key: ByteString, version: number): void {
     if (this.savepoint === null) this.removedKeys?.add(dbIndex, key, version);
     else this.savepoint.deferRemoval(dbIndex, key, version);
+  }
+
+  /** All keys of a database are about to be removed. */
+  recordFlush(dbIndex: number, { order, records, rows }: KeyStore): void {
+    let count = 0;
+    let versionMin = Infinity;
+    for (const row of order.descendingFrom(Number.MAX_SAFE_INTEGER)) {
+      // The rest were created before all of these, and so before any of their versions.
+      if (count++ === flushedKeysMax)
+        return this.whenFinal(() => this.removedKeys?.addUnknown(dbIndex, versionMin - 1));
+      this.recordRemoval(dbIndex, records.nameOf(row), rows.versionOf(row));
+      versionMin = Math.min(versionMin, rows.versionOf(row));
+    }
   }
 
   /** Takes the revision for a change or removal of the key in `row`, which is announced next. */

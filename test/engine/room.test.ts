@@ -6,6 +6,8 @@ import { transactionArgs } from "../../src/engine/transactions/codec.ts";
 import { errors } from "../../src/resp/errors.ts";
 import { pageGrowth } from "../../src/values/pages/page.ts";
 import { fillKeys, free, full, megabyte, oom, Replica, worker } from "./limited-replica.ts";
+import { addMemoryTier } from "../support/memory-tier.ts";
+import { tokenOf } from "../../src/engine/transactions/watch-tokens.ts";
 
 const exec = (...lines) =>
   transactionArgs(
@@ -270,4 +272,41 @@ test("the dead bytes of a hash are copied neither by COPY nor for a savepoint", 
   replica.script(free(20), repeated(10_000, `'hset', 'k', 2 * at - 1, ${field.replace("x", "y")}`));
   const fresh = pagesOf(valueOf("k")).filter(({ data }) => !oldData.has(data));
   expect(fresh.reduce((sum, { length }) => sum + length, 0)).toBeLessThan(1.25 * dataBytes);
+});
+
+test("a JSON edit is charged the same whether or not its document was on disk", () => {
+  const peaks = [false, true].map((hasTier) => {
+    const replica = new Replica();
+    if (hasTier) addMemoryTier(replica.keyspace);
+    replica.one(null, [
+      "JSON.SET",
+      "j",
+      "$",
+      JSON.stringify({ a: Array.from({ length: 100_000 }, () => 0) }),
+    ]);
+    replica.one(null, "SET other 1");
+    return ["JSON.SET j $.a[0] 1", "JSON.NUMINCRBY j $.a[1] 1", "JSON.ARRPOP j $.a", "JSON.DEL j $.a[2]"].map(
+      (line) => (replica.one(free(50), exec(line)), replica.room.peakBytes),
+    );
+  });
+  expect(Math.min(...peaks[0])).toBeGreaterThan(500_000);
+  expect(peaks[1]).toEqual(peaks[0]);
+});
+
+test("a key that a stopped script has created between two flushes was never there for WATCH", () => {
+  const replica = new Replica();
+  const watched = [{ dbIndex: 0, key: "k", token: tokenOf(replica.keyspace, { dbIndex: 0, key: "k" }) }];
+  const flushes = "redis.call('flushdb') redis.call('set', 'k', 1) redis.call('flushdb')";
+  const transaction = transactionArgs(watched, [{ dbIndex: 0, args: ["incr", "n"] }], true);
+  expect(replica.script(free(20), `${flushes} ${fillKeys}`, "5000")).toStartWith("(error) OOM ");
+  expect(replica.one(null, transaction)).toContain("(integer) 1");
+  replica.script(free(20), flushes);
+  expect(replica.one(null, transaction)).toBe("(nil)");
+});
+
+test("the text of a new script does not count as data that it has added", () => {
+  const replica = new Replica();
+  replica.one(null, "RPUSH jobs a b");
+  const script = `redis.call('rpush', 'jobs', redis.call('lpop', 'jobs')) return 1 -- ${"x".repeat(2000)}`;
+  expect(replica.script(full(2), script)).toBe("(integer) 1");
 });

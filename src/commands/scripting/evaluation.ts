@@ -69,8 +69,11 @@ function runBody(context: DataContext, args: Arguments, isReadOnly: boolean): vo
   const script = compiledScript(sha, body, keyspace.level, !context.caller.mayRunLong);
   if (typeof script === "string") return refuseProgram(context, script);
   // On a full cluster it runs without being kept, because it may delete keys.
-  if (isNew && !isReadOnly && context.isLogged && context.allowance.mayGrow(body.length))
+  if (isNew && !isReadOnly && context.isLogged && context.allowance.mayGrow(body.length)) {
+    // As in Redis, it stays whatever becomes of the call, because clients send EVALSHA behind their first EVAL.
     keepPassing(keyspace.definitions, sha, body);
+    context.room.excludeGrowth();
+  }
   runScript(context, script, { args, keyCount, isReadOnly });
 }
 

@@ -180,6 +180,12 @@ export class Room implements OperationRoom {
     this.#memory.expect(bytes);
   }
 
+  /** What the operation has added so far stays even if it is rolled back, so it counts like that of an earlier one. */
+  excludeGrowth(): void {
+    if (this.#entry.allowance !== null && this.#keyspace.savepoint === null)
+      this.#earlierBytes += Math.max(0, this.#entry.growthOfAll()) * memoryFactor;
+  }
+
   /** The memory that so many bytes of values take: with a tier, their pages leave as they are added. */
   residentOf(bytes: number): number {
     return this.#entry.allowance?.isTiered === true ? bytes * resident.share : bytes;

@@ -284,6 +284,8 @@ export const ruleLevels = {
   passesLargeReplies: 20,
   /** A forwarded request and its log entry may state the largest reply that the sender can hold. */
   limitsHeldReplies: 20,
+  /** A member tells a node with a new address where the other members are, and tells them where that node is. */
+  tellsAddresses: 20,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

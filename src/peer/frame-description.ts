@@ -37,6 +37,8 @@ export function describeFrame({ type, fields, body }: FrameParts, requestTerm: T
       return `report, term ${fields[3]}, committed ${fields[5]}`;
     case frameType.password:
       return "hash of requirepass";
+    case frameType.memberAddress:
+      return `address of node ${fields[0]}`;
     case frameType.proxyRequests:
       return describeRequests(fields, body);
     case frameType.proxyResponses:

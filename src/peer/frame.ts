@@ -52,6 +52,8 @@ export const frameType = {
   password: 19,
   /** The sender works on commands (`heartbeats/busy-report.ts`). */
   busy: 20,
+  /** Where the sender has found another member (`report-codec.ts`). */
+  memberAddress: 21,
 } as const;
 
 export type FrameType = (typeof frameType)[keyof typeof frameType];

@@ -119,6 +119,12 @@ export class OutgoingPeer implements OutgoingOwner {
     if (known.host !== address.host || known.port !== address.port) this.#addressesChanged();
   }
 
+  /** Another member has a link from this node, which has announced `address` there. That may be outdated, so it must end no open link. */
+  reportedAt(address: PeerAddress): void {
+    const isLinkedElsewhere = this.control.link !== null && !this.control.isWhereListed;
+    if (!isLinkedElsewhere && !isSameAddress(address, this.member)) this.claims(address);
+  }
+
   /** The node has opened its control link to this one. A leader without a control link to it would soon step down. */
   heardFrom(): void {
     for (const link of [this.control, this.bulk, this.#proxy]) link.shortenPause();

@@ -1,14 +1,15 @@
 // Carries the questions and answers of report-codec.ts, and holds a leader's frames back until the node has compared its log with that
 // leader's. Nodes below feature level 17 know neither, and their frames are never held.
 
-import { rulesAt } from "../base/level-rules.ts";
+import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import type { NodeId, Term } from "../raft/types.ts";
 import { type Frame, frameType } from "./frame.ts";
-import { levelOfVersion } from "./hello.ts";
+import { claimedAddress, type Hello, isSameAddress, levelOfVersion } from "./hello.ts";
 import type { IncomingLink, IncomingLinks } from "./incoming-link.ts";
 import type { Link } from "./link.ts";
 import type { OutgoingPeer } from "./outgoing-peer.ts";
 import {
+  decodeMemberAddress,
   decodePassword,
   decodeReport,
   decodeReportQuestion,
@@ -37,6 +38,14 @@ export interface ReportChannelOptions {
   /** Handles a frame that was held. An error text closes its link. */
   readonly deliver: (incoming: IncomingLink, frame: Frame) => string | null;
 }
+
+/** The types for `ReportChannel.frame`. */
+export const reportFrames: readonly number[] = [
+  frameType.reportQuestion,
+  frameType.report,
+  frameType.password,
+  frameType.memberAddress,
+];
 
 /** For each link. Older frames are dropped, and the leader sends them again. */
 const heldFramesMax = 4;
@@ -73,10 +82,30 @@ export class ReportChannel {
 
   /** Sends it on both control links, so that it arrives before a vote does. */
   tellPassword(id: NodeId, hash: string): void {
-    const { incoming, peerOf } = this.#options;
-    for (const end of [peerOf(id)?.control, incoming.get(id, "control")])
-      if (end !== undefined && rulesAt(levelOfVersion(end.version)).comparesPasswords)
-        end.link?.send(frameType.password, [], [Buffer.from(hash, "hex")]);
+    for (const link of this.#controlLinksWith(id, "comparesPasswords"))
+      link.send(frameType.password, [], [Buffer.from(hash, "hex")]);
+  }
+
+  /**
+   * A control link has been accepted. If its sender is not where it is listed, it and the other members are told each other's addresses.
+   * Two members that have both moved have no other way to find each other, and the log can list them only once a leader reaches them.
+   */
+  exchangeAddresses(hello: Hello, memberIds: Iterable<NodeId>): void {
+    const [listed, claimed] = [this.#options.peerOf(hello.from)?.member, claimedAddress(hello)];
+    if (listed === undefined || claimed === null || isSameAddress(claimed, listed)) return;
+    for (const id of memberIds) {
+      if (id === hello.from) continue;
+      this.#tellAddress(id, hello.from);
+      this.#tellAddress(hello.from, id);
+    }
+  }
+
+  /** Uses both control links, because one may be dead after a move. */
+  #tellAddress(to: NodeId, about: NodeId): void {
+    const address = this.#options.incoming.get(about, "control")?.hello.address;
+    if (address === undefined) return;
+    for (const link of this.#controlLinksWith(to, "tellsAddresses"))
+      link.send(frameType.memberAddress, [about], [Buffer.from(address)]);
   }
 
   /** Handles the frames of `id` that were held. Those that are still not admitted are dropped. */
@@ -112,6 +141,12 @@ export class ReportChannel {
       listener?.toldPassword(from, hash);
       return null;
     }
+    if (frame.type === frameType.memberAddress) {
+      const found = decodeMemberAddress(frame.fields, frame.body);
+      if (found === null) return "malformed member address";
+      peerOf(found.id)?.reportedAt(found);
+      return null;
+    }
     if (frame.type === frameType.reportQuestion) {
       const question = decodeReportQuestion(frame.fields, frame.body.length);
       if (typeof question === "string") return `malformed report question: ${question}`;
@@ -123,6 +158,14 @@ export class ReportChannel {
     peerOf(from)?.answeredQuestionOf(report.askedMs);
     listener?.answered(from, report);
     return null;
+  }
+
+  /** The open control links to and from `id` whose level has `rule`. */
+  #controlLinksWith(id: NodeId, rule: keyof LevelRules): readonly Link[] {
+    const { incoming, peerOf } = this.#options;
+    return [peerOf(id)?.control, incoming.get(id, "control")].flatMap((end) =>
+      end?.link != null && rulesAt(levelOfVersion(end.version))[rule] ? [end.link] : [],
+    );
   }
 
   /** A node that has just joined, or cannot connect to `id`, has only the link that `id` has opened. */

@@ -1,11 +1,14 @@
-// The frames by which members compare their logs, clocks and passwords (node/agreement). They travel on control links, in either direction.
+// The frames by which members compare their logs, clocks and passwords (node/agreement), and pass on addresses. They travel on control
+// links, in either direction.
 //
 //   question   [askedMs, index, term, wantsConfirmation]
 //   answer     the fields of `Report`, in their order; the body has its `terms` as pairs of IEEE doubles
 //   password   no fields; the body is the SHA-256 of the sender's `requirepass`, or empty without one
+//   address    [id of another member]; the body is that member's `host:port`
 
-import type { LogIndex, Term } from "../raft/types.ts";
+import { isNodeId, type LogIndex, type NodeId, type Term } from "../raft/types.ts";
 import { FieldReader, type HeaderField } from "./header-codec.ts";
+import { claimedAddress, type PeerAddress } from "./hello.ts";
 
 /** The first entry of a term. Term 0 stands for entries whose terms are not known. */
 export type TermStart = readonly [term: Term, firstIndex: LogIndex];
@@ -108,6 +111,17 @@ export function decodeReport(fields: readonly HeaderField[], body: Uint8Array): 
 export function decodePassword(fields: readonly HeaderField[], body: Uint8Array): string | null {
   const isValid = fields.length === 0 && (body.length === 0 || body.length === passwordHashBytes);
   return isValid ? Buffer.from(body).toString("hex") : null;
+}
+
+/** The member and the address in an address frame. Null if the frame is malformed. */
+export function decodeMemberAddress(
+  [id, ...rest]: readonly HeaderField[],
+  body: Uint8Array,
+): (PeerAddress & { readonly id: NodeId }) | null {
+  const address = claimedAddress({ address: Buffer.from(body).toString("latin1") });
+  return typeof id === "number" && isNodeId(id) && rest.length === 0 && address !== null
+    ? { ...address, id }
+    : null;
 }
 
 function termStartsIn(body: Uint8Array, reader: FieldReader): TermStart[] {

@@ -43,7 +43,7 @@ import type { FrameItems, ProxyRequestItem, ProxyResponse } from "./proxy-codec.
 import type { ProxySender } from "./proxy-sender.ts";
 import { decodeAnswer, decodeQuestion, encodeAnswer, encodeQuestion } from "./read-index-codec.ts";
 import type { ReadIndexAnswer, ReadIndexQuestion } from "./read-index-codec.ts";
-import { ReportChannel, type ReportListener } from "./report-channel.ts";
+import { ReportChannel, reportFrames, type ReportListener } from "./report-channel.ts";
 import { noSnapshots } from "./snapshots/snapshot-file.ts";
 import type { SnapshotHost } from "./snapshots/snapshot-file.ts";
 import { SnapshotReceiver } from "./snapshots/snapshot-receiver.ts";
@@ -98,8 +98,6 @@ export interface TransportSource {
 
 /** How long a former member is still connected to, so that it can be told. */
 const lingerMs = 5000;
-
-const reportFrames: readonly number[] = [frameType.reportQuestion, frameType.report, frameType.password];
 
 /** Which frames may come in on which link. Nobody listens where the heartbeat thread speaks; links of other shards are in remote-shard-links.ts. */
 const allowedFrames: Readonly<Record<Direction, Readonly<Record<Channel, readonly number[]>>>> = {
@@ -457,6 +455,7 @@ export class Transport {
       this.#members.get(hello.from)?.heardFrom();
       this.busy.prepare(hello.from);
       this.#listener.reports?.linked(hello.from);
+      this.reports.exchangeAddresses(hello, this.#members.keys());
     }
     return link;
   }

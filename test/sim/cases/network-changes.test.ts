@@ -194,6 +194,33 @@ describe("running machines with new addresses", () => {
     expect(await diagnosis(world, shard.leader)).toBe("");
   });
 
+  test("find each other through the only member that has stayed, although it cannot be elected", () => {
+    const { world, whole, shard, leader, followers } = formed({ settings, machines: 5 }, numberMachines);
+    const [kept, ...others] = followers;
+    const heal = world.cut(kept, [leader]);
+    world.talk(leader, "INCR n");
+    whole.run(50);
+    renumber(whole, [leader, ...others]);
+    heal();
+    whole.run(1000);
+    const isListed = () => hostsOf(shard)?.match(/\.10\d/g)?.length === 4;
+    whole.runUntil("the moves", isListed, 4000);
+  });
+
+  // The moves race with an election. Either of the two may win it, and the leader's move may be rolled back.
+  test.each([4, 5, 6, 7])("are found by a leader that has moved too, with seed %d", (seed) => {
+    const { world, whole, shard, leader, followers } = formed(
+      { seed, settings, hasWitness: true },
+      numberMachines,
+    );
+    const mover = followers.find(({ isWitness }) => !isWitness);
+    renumber(whole, [mover]);
+    whole.run(50 * seed);
+    world.talk(leader, "INCR n");
+    renumber(whole, [leader]);
+    whole.runUntil("the moves", () => hostsOf(shard) === "10.1.0.101,10.1.0.102,10.1.0.3", 4000);
+  });
+
   test("find each other by the names in join if all have moved", () => {
     const { whole, shard, machines } = formed({ settings }, numberMachines);
     for (const machine of machines) {

@@ -286,6 +286,8 @@ export const ruleLevels = {
   limitsHeldReplies: 20,
   /** A member tells a node with a new address where the other members are, and tells them where that node is. */
   tellsAddresses: 20,
+  /** A shard tells the others the addresses of its witnesses, to which they send gossip if no data node answers. */
+  gossipsWitnessAddresses: 20,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

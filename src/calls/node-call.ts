@@ -24,6 +24,8 @@ export interface NodeCall {
   readonly args: readonly string[];
   /** Default: `proxy-response-timeout`. */
   readonly timeoutMs?: number;
+  /** Default: `timeoutMs`. */
+  readonly connectTimeoutMs?: number;
   /** Without one, the call opens a connection of its own. */
   readonly pool?: ConnectionPool | undefined;
 }
@@ -31,10 +33,10 @@ export interface NodeCall {
 /** `done` is called exactly once, after this has returned. */
 export function callNode(
   { config, clock, network }: CallingNode,
-  { address: { host, port }, args, timeoutMs = config.get("proxy-response-timeout"), pool }: NodeCall,
+  { address: { host, port }, timeoutMs = config.get("proxy-response-timeout"), pool, ...rest }: NodeCall,
   done: (answer: RemoteAnswer) => void,
 ): void {
-  const call = { network, clock, host, port, credentials: credentialsOf(config), args, timeoutMs };
+  const call = { ...rest, network, clock, host, port, credentials: credentialsOf(config), timeoutMs };
   if (pool === undefined) callRemote(call, done);
   else pool.call(call, done);
 }

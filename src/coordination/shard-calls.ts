@@ -32,7 +32,7 @@ export interface RelayCall {
   readonly shardId: ShardId;
   readonly args: readonly string[];
   /** In the order in which they are tried. Default: the shard's known nodes, the likely leader first. */
-  readonly nodes?: readonly ShardNode[];
+  readonly nodes?: readonly Pick<ShardNode, "address">[];
   /** No other node is tried after an unknown outcome. */
   readonly isAtMostOnce?: boolean;
   /** The first of several nodes gets two election timeouts at most, because clients are waiting and it may have died silently. */
@@ -77,7 +77,7 @@ export function newShardCalls(
 function* relay(
   caller: CallingNode,
   call: RelayCall,
-  nodes: readonly ShardNode[],
+  nodes: readonly Pick<ShardNode, "address">[],
   done: RelayDone,
 ): Task<void> {
   const args = ["RAFT.RELAY", call.shardId, ...call.args];
@@ -88,7 +88,9 @@ function* relay(
       caller.config.get("proxy-response-timeout"),
       isHurried ? urgentElectionTimeouts * caller.config.get("election-timeout") : Infinity,
     );
-    const nodeCall = { address: addressParts(address), args, timeoutMs, pool: call.pool };
+    // Nothing may answer at the address, as after a move, and the next node has to wait meanwhile.
+    const connectTimeoutMs = Math.min(timeoutMs, caller.config.get("connection-timeout"));
+    const nodeCall = { address: addressParts(address), args, timeoutMs, connectTimeoutMs, pool: call.pool };
     const answer = yield* callback<RemoteAnswer>((answered) => callNode(caller, nodeCall, answered));
     const reply = replyOf(answer);
     if (reply !== null && reply.kind !== "error") return done(reply, failures);

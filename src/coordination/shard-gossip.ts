@@ -4,7 +4,9 @@
 
 import { Backoff } from "../base/backoff.ts";
 import { rulesAt } from "../base/level-rules.ts";
+import { redirectionOf } from "../calls/refusals.ts";
 import { settingsArgs } from "../commands/server/settings.ts";
+import type { CallOutcome } from "../engine/slots/call-outcome.ts";
 import { witnessCountOf } from "../raft/types.ts";
 import { gossipArgs, shardCommand } from "../shard-entries/shard-entries.ts";
 import { shardedClusterCommand } from "../shard-entries/sharded-cluster-entries.ts";
@@ -16,7 +18,7 @@ import type { ShardGossip } from "../shard-state/remote-shard.ts";
 import type { Shard } from "../shard-state/shard.ts";
 import { noShardedCluster } from "../shard-state/sharded-cluster.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
-import { witnessSettingOf } from "../shard-state/witnesses.ts";
+import { witnessAddressesOf, witnessAddressSettingOf, witnessSettingOf } from "../shard-state/witnesses.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 
@@ -45,6 +47,8 @@ interface SentGossip {
   state: string;
   /** The content of the last entry about each shard. */
   readonly gossip: Map<ShardId, string>;
+  /** The address that has answered after others had failed, or to which a witness has redirected. */
+  contact?: string | undefined;
   isBusy: boolean;
   readonly backoff: Backoff;
 }
@@ -74,7 +78,7 @@ export class ShardGossiper {
     const tlsPorts = member.members.map(({ id }) => member.tlsPortOf(id));
     const ownState = `${level} ${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
     for (const id of shard.remoteShards.keys()) {
-      const sent = this.#sent.get(id) ?? {
+      const sent: SentGossip = this.#sent.get(id) ?? {
         state: "",
         gossip: new Map(),
         isBusy: false,
@@ -133,19 +137,49 @@ export class ShardGossiper {
     done: (isDelivered: boolean) => void,
   ): void {
     if (first === undefined) return done(true);
-    this.#options.calls.relay({ shardId: id, args: first.args }, (answer) => {
+    const addresses = this.#addressesOf(id, sent);
+    const nodes = addresses.map((address) => ({ address }));
+    this.#options.calls.relay({ shardId: id, args: first.args, nodes }, (answer, failures) => {
+      if (failures.length > 0)
+        sent.contact = answer === null ? redirectionIn(failures) : addresses[failures.length];
       if (answer === null) return done(false);
       sent.gossip.set(first.about, first.content);
       this.#send(id, sent, rest, done);
     });
   }
+
+  /** In the order in which they are tried. If the data nodes of both shards have moved, only a witness can tell where they are. */
+  #addressesOf(id: ShardId, { contact }: SentGossip): readonly string[] {
+    const { settings, shard } = this.#options.member.replica.stateMachine.keyspace;
+    const dataNodes = shard?.remoteShards.get(id)?.nodes.map(({ address }) => address) ?? [];
+    return [
+      ...new Set([
+        ...(contact === undefined ? [] : [contact]),
+        ...dataNodes,
+        ...witnessAddressesOf(settings, id),
+      ]),
+    ];
+  }
 }
 
-/** The name and the text of the setting with this shard's number of witnesses; none if shard `to` would refuse it. */
+/** The address of the leader that a witness has named in its refusal. */
+function redirectionIn(failures: readonly CallOutcome[]): string | undefined {
+  const leader = failures
+    .map(({ reply }) => redirectionOf(reply.slice(1, -2), { host: "" }))
+    .find((address) => address !== null && address.host !== "");
+  return leader == null ? undefined : formatAddress(leader);
+}
+
+/** The names and texts of the settings about this shard's witnesses, as far as shard `to` knows them. */
 function witnessWords({ members, replica }: DescribedMember, to: ShardId): readonly string[] {
   const { keyspace } = replica.stateMachine;
-  if (!keyspace.rules.hasWitnesses || !rulesAt(levelOfShard(keyspace, to)).hasWitnesses) return [];
-  return [witnessSettingOf(keyspace.shard!.id), String(witnessCountOf(members))];
+  const rules = rulesAt(Math.min(keyspace.level, levelOfShard(keyspace, to)));
+  const { id } = keyspace.shard!;
+  const addresses = members.filter(({ isWitness }) => isWitness).map(formatAddress);
+  return [
+    ...(rules.hasWitnesses ? [witnessSettingOf(id), String(witnessCountOf(members))] : []),
+    ...(rules.gossipsWitnessAddresses ? [witnessAddressSettingOf(id), addresses.join(",")] : []),
+  ];
 }
 
 /** Names and texts of the settings in which the shard's nodes announce addresses to clients. */

@@ -1,5 +1,5 @@
 // Witnesses are left out where a shard describes its nodes to other shards and to gateways. WAIT needs their number, so a shard gossips
-// that into the replicated settings of the others.
+// that into the replicated settings of the others. It adds their addresses, which may be the only ones that stay when machines move.
 
 import type { ShardId } from "./slot-table.ts";
 
@@ -10,7 +10,17 @@ export function witnessSettingOf(id: ShardId): string {
   return prefix + id;
 }
 
-/** Whether the name is that of some shard's number of witnesses. */
+/** The same for the addresses of its witnesses, which are separated by commas. */
+export function witnessAddressSettingOf(id: ShardId): string {
+  return `${prefix}addresses:${id}`;
+}
+
+/** As that shard has told. */
+export function witnessAddressesOf(settings: ReadonlyMap<string, string>, id: ShardId): readonly string[] {
+  return (settings.get(witnessAddressSettingOf(id)) ?? "").split(",").filter((address) => address !== "");
+}
+
+/** Whether the name is that of a setting about some shard's witnesses. */
 export function isWitnessSetting(name: string): boolean {
   return name.startsWith(prefix);
 }

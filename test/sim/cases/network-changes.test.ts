@@ -54,6 +54,11 @@ const renumber = ({ network }, machines) => {
   for (const { name } of machines) network.renumber(name, `10.1.0.10${name.at(-1)}`);
 };
 
+const knowsMove = ({ leader }) =>
+  [...(leader?.process.node.keyspace.shard.remoteShards.values() ?? [])].some(({ nodes }) =>
+    nodes.some(({ address }) => address.startsWith("10.1.0.10")),
+  );
+
 const withCards = (world) => {
   const { cards } = world.whole.network;
   cards.isolated.add("10.9.0");
@@ -219,6 +224,25 @@ describe("running machines with new addresses", () => {
     world.talk(leader, "INCR n");
     renumber(whole, [leader]);
     whole.runUntil("the moves", () => hostsOf(shard) === "10.1.0.101,10.1.0.102,10.1.0.3", 4000);
+  });
+
+  test.each([
+    ["its leader's", false, {}],
+    ["all but its witness's", true, {}],
+    ["all but its witness's, with standalone yes", true, { standalone: "yes" }],
+  ])("are told to another shard that has changed addresses too: %s", (_, hasWitness, more) => {
+    const options = {
+      shards: 2,
+      hasWitness,
+      settings: { ...settings, ...more, "proxy-response-timeout": "10000" },
+    };
+    const world = new GatewayWorld(options);
+    numberMachines(world);
+    const { shards, whole } = world.form();
+    whole.run(1000);
+    const moved = shards.flatMap(({ leader, machines }) => (hasWitness ? machines.slice(0, 2) : leader));
+    for (const [at, { name }] of moved.entries()) whole.network.renumber(name, `10.1.0.10${at}`);
+    whole.runUntil("the gossip", () => shards.every(knowsMove), 6000);
   });
 
   test("find each other by the names in join if all have moved", () => {

@@ -75,7 +75,11 @@ export class SlowWitnesses {
   holds({ lastEntryIndex, prevLogIndex, to }: AppendEntries): boolean {
     const pace = this.#paceOf(to);
     const nowMs = this.#options.clock.monotonicMs();
-    if (this.#isFarBehind(prevLogIndex) && nowMs - pace.lastSentMs < 2 * lateMs)
+    if (
+      this.#isFarBehind(prevLogIndex) &&
+      nowMs - pace.lastSentMs < 2 * lateMs &&
+      this.#wasLinked(to, prevLogIndex)
+    )
       pace.slowUntilMs = nowMs + slowForMs;
     if (!this.#mayGo(pace, prevLogIndex)) return (pace.isHeld = true);
     [pace.lastSentIndex, pace.lastSentMs] = [lastEntryIndex, nowMs];
@@ -144,6 +148,15 @@ export class SlowWitnesses {
   #isFarBehind(index: LogIndex): boolean {
     return (
       this.#ageMsAfter(index) >= lateMs && this.#bytesBetween(index, this.skippedIndex) > backlogBytesMax
+    );
+  }
+
+  /** Whether the link to `id` has been open since the entry after `index` was written. A witness that was away is behind, but not slow. */
+  #wasLinked(id: NodeId, index: LogIndex): boolean {
+    const { clock, member } = this.#options;
+    const link = member.transport.statistics(id);
+    return (
+      link?.state === "connected" && clock.monotonicMs() - link.lastConnectedMs! >= this.#ageMsAfter(index)
     );
   }
 

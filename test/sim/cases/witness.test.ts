@@ -207,3 +207,18 @@ test("a witness that has kept up for a minute is no longer reported as slow", ()
   world.run(61_000);
   expect(slowCount()).toBe(0);
 });
+
+test("a witness that has missed writes during a short outage is not reported as slow", () => {
+  const world = witnessWorld();
+  const [leader, , witness] = world.machines;
+  witness.kill();
+  for (let left = 10; left > 0; left--) world.call("n1", ["SET", "k", "x".repeat(100_000)]);
+  world.run(600);
+  witness.start();
+  for (let left = 20; left > 0; left--) {
+    world.call("n1", ["SET", "k", "x".repeat(100_000)]);
+    world.run(50);
+  }
+  expect(leader.process.node.raftStatus().slowWitnessIds).toEqual([]);
+  expect(witness.process.node.member.raft.lastIndex).toBe(leader.process.node.member.raft.lastIndex);
+});

@@ -66,7 +66,7 @@ const node = localCommand({
   arity: -2,
   syntax: `operation=<ADD <node-id:int address [cluster-name] [feature-level:int]> | REMOVE node-id:int |
     PROMOTE promoted-id:int | DEMOTE demoted-id:int |
-    REPLACE <node-id:int new-node-id:int address [cluster-id] [feature-level:int]> |
+    REPLACE <node-id:int new-node-id:int address [cluster-id] [feature-level:int] [cluster-name]> |
     MOVE <node-id:int address [cluster-id]>>`,
   isAllowedForNodes: true,
   run(context, args) {
@@ -162,7 +162,7 @@ function joinerError({ cluster: port }: LocalContext, own: readonly string[]): s
 /** A node that asks for itself names the cluster that it means, or "" when it knows none; a person need not. */
 function runReplace(context: LocalContext, args: readonly string[]): void {
   const { reply, cluster: port } = context;
-  if (args.length < 5 || args.length > 7) return reply.error(errorFor.wrongArity("raft.node"));
+  if (args.length < 5 || args.length > 8) return reply.error(errorFor.wrongArity("raft.node"));
   if (args[5] !== undefined && args[5] !== "" && args[5] !== port.clusterId)
     return reply.error(errors.otherClusterId);
   const id = parseNodeId(args[2] as string, 1);
@@ -170,13 +170,13 @@ function runReplace(context: LocalContext, args: readonly string[]): void {
   if (id === null || by === null) return reply.error(errors.nodeIdInvalid);
   const address = parseAddress(args[4] as string);
   if (address === null) return reply.error(errors.nodeAddressInvalid);
-  const claimError = args[5] === port.clusterId ? port.membership.claimError(id, address) : null;
+  const claimError = args[5] === port.clusterId ? port.membership.claimError(id, address, args[7]) : null;
   const error = joinerError(context, args.slice(5)) ?? claimError;
   if (error !== null) return reply.error(error);
   const replace = (done: (result: AddResult) => void): void =>
     port.membership.administration.replaceNode(id, { id: by, ...address, ...roleIn(args) }, done);
   // A node that knows the cluster's id has been its member, or has been called by one.
-  if (args.length === 7 && args[5] === "") placeIfReached(context, address, replace);
+  if (args.length >= 7 && args[5] === "") placeIfReached(context, address, replace);
   else replace(placeLater(context.client));
 }
 

@@ -37,8 +37,15 @@ export interface MembershipPort {
     asker: "node" | "operator",
     done: (result: AddResult) => void,
   ): void;
-  /** Why a node at `address` may not ask for the place of member `id`: that member still answers. Null if it may. */
-  claimError(id: number, address: { readonly host: string; readonly port: number }): string | null;
+  /**
+   * Why a node at `address` may not ask for the place of member `id`: that member still answers, or the node is a copy with another
+   * `clusterName`. Null if it may.
+   */
+  claimError(
+    id: number,
+    address: { readonly host: string; readonly port: number },
+    clusterName?: string,
+  ): string | null;
   /** Why the former member `id` may not join again by itself; null if it was removed for `dead-member-timeout`. */
   rejoinError(id: number): string | null;
   usedNodeIds(): readonly number[];

@@ -31,6 +31,8 @@ export interface JoinOptions {
   readonly request: readonly string[];
   /** Null for a member that asks for something else: nothing is put behind it. */
   readonly featureLevel: number | null;
+  /** Is put behind the feature level. */
+  readonly clusterName?: string;
   readonly nodeId: NodeId;
   /** Nodes to ask, in order; none may be this one. */
   readonly addresses: readonly Address[];
@@ -54,8 +56,8 @@ export type JoinResult =
 
 const retryMs = 100;
 const redirectsMax = 5;
-/** How nodes of feature level 1 answer who tells its own. */
-const levelUnknown = errorFor.wrongArity("raft.node");
+/** The answer to a feature level from a node of level 1, and to a cluster name behind it from a node below level 20. */
+const tooManyArguments = errorFor.wrongArity("raft.node");
 
 /** What an operator, or the start, wants of a node without cluster. */
 export interface JoinRequest {
@@ -136,16 +138,20 @@ export class Joiner {
     clock.after(retryMs, () => this.#askNext());
   }
 
-  #ask(address: Address): void {
-    const { request, featureLevel } = this.#options;
-    if (featureLevel === null)
-      return this.#call(address, request, (answer) => this.#answered(address, answer));
-    this.#call(address, [...request, String(featureLevel)], (answer) => {
-      const isOfFirstLevel =
-        answer.kind === "reply" && answer.value.kind === "error" && answer.value.text === levelUnknown;
-      if (isOfFirstLevel) this.#call(address, request, (again) => this.#answered(address, again));
+  /** An older build is asked again without the last of the `optional` arguments. */
+  #ask(address: Address, optional = this.#optionalArguments): void {
+    this.#call(address, [...this.#options.request, ...optional], (answer) => {
+      const isOlder =
+        answer.kind === "reply" && answer.value.kind === "error" && answer.value.text === tooManyArguments;
+      if (isOlder && optional.length > 0) this.#ask(address, optional.slice(0, -1));
       else this.#answered(address, answer);
     });
+  }
+
+  get #optionalArguments(): readonly string[] {
+    const { clusterName, featureLevel } = this.#options;
+    if (featureLevel === null) return [];
+    return clusterName === undefined ? [String(featureLevel)] : [String(featureLevel), clusterName];
   }
 
   #call({ host, port }: Address, args: readonly string[], done: (answer: RemoteAnswer) => void): void {

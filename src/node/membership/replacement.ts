@@ -167,6 +167,7 @@ export class Replacement {
           clusterId,
         ],
         featureLevel,
+        clusterName: config.get("cluster-name"),
         nodeId: newId,
         addresses: this.#addresses(),
         // One pass: whether and when to try again is decided here.

@@ -86,8 +86,12 @@ export class NodeMembership implements MembershipPort {
     else done({ error });
   }
 
-  claimError(id: number, address: Address): string | null {
+  claimError(id: number, address: Address, clusterName?: string): string | null {
     const member = this.#source.wakeMember();
+    const hasOtherName = clusterName !== undefined && clusterName !== this.#caller.config.get("cluster-name");
+    // At a member's address, the name may differ because the cluster is being given one.
+    if (hasOtherName && !member.members.some((each) => isSameAddress(each, address)))
+      return errors.otherClusterName;
     const listed = member.members.find((each) => each.id === id);
     if (listed === undefined || (id !== member.id && !member.transport.isWhereListed(id))) return null;
     return isSameAddress(listed, address) ? errorFor.addressInDoubt(id) : errorFor.nodeElsewhere(id);

@@ -74,8 +74,9 @@ class Scene {
     return this.directory.replacement?.newId ?? this.directory.files?.identity.nodeId ?? 0;
   }
 
+  /** It ends with the empty cluster name. */
   get request(): string {
-    return `RAFT.NODE REPLACE 1 ${this.newId} n1:6379 ${clusterId} 1`;
+    return `RAFT.NODE REPLACE 1 ${this.newId} n1:6379 ${clusterId} 1 `;
   }
 
   get accepted(): string {
@@ -142,6 +143,16 @@ describe("Replacement", () => {
     for (const host of ["n2", "n3"]) scene.world.listen(host, () => "-MOVED 0 n1:6379\r\n");
     scene.world.run(2000);
     expect(scene.replacement.leader).toBeNull();
+  });
+
+  test("asks a build that takes no cluster name again without it", () => {
+    const scene = new Scene();
+    scene.world.listen("n2", (line) =>
+      line === scene.request ? "-ERR wrong number of arguments for 'raft.node' command\r\n" : scene.accepted,
+    );
+    scene.world.run(1000);
+    expect(scene.happened).toEqual(["replaced"]);
+    expect(scene.world.heard).toEqual([`n2: ${scene.request}`, `n2: ${scene.request.trimEnd()}`]);
   });
 
   test("draws another id, and notes it, when its own turns out to be somebody's", () => {

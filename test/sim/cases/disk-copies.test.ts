@@ -35,6 +35,41 @@ test("copies that have become a cluster in isolation do not take over a member w
   expect(new Talk(world, world.leader.name).ask("GET k")).toEqual(["(nil)"]);
 });
 
+/** A follower is down, and its disk has been put back from an older copy. */
+function withRestoredDisk() {
+  const world = new VirtualWorld({ seed: 1, machines: 3, isWatched: false, settings: { repair: "yes" } });
+  world.formCluster();
+  world.settle();
+  const original = world.machines.find((machine) => machine !== world.leader);
+  const [image, { nodeId }] = [original.disk.copy(), original.process.node];
+  for (let count = 0; count < 5; count++) new Talk(world, world.leader.name).ask("INCR n");
+  world.run(1000);
+  original.kill();
+  original.putBack(image);
+  original.start();
+  // In small steps, so that it has not asked yet.
+  for (let left = 10_000; left > 0 && original.process.node.state !== "replacing"; left--) world.run(0.1);
+  original.kill();
+  return { world, original, nodeId };
+}
+
+test("a copy with another name does not take the place of a node that waits to be replaced", () => {
+  const { world, original, nodeId } = withRestoredDisk();
+  const { member } = world.leader.process.node;
+  const copy = world.newMachine({ name: "copy", settings: { "cluster-name": "staging" } });
+  copy.putBack(original.disk);
+  copy.start();
+  world.run(10_000);
+  expect([copy.process.node.state, member.memberOf(nodeId)?.host]).toEqual(["replacing", original.name]);
+
+  // The original is replaced, also as the first node that has a name.
+  original.reconfigure({ "cluster-name": "production" });
+  original.start();
+  world.runUntil("the replacement", () => member.memberOf(nodeId) === undefined);
+  world.run(3000);
+  expect(member.members.map(({ host }) => host).toSorted()).toEqual(["n1", "n2", "n3"]);
+});
+
 test("a running cluster is given a name, one node at a time", () => {
   const world = new VirtualWorld({ seed: 1, machines: 3 });
   world.formCluster();

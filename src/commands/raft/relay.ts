@@ -31,6 +31,8 @@ const relay = localCommand({
   internal: true,
   syntax: "shard-id [database:int] command argument...",
   isAllowedForNodes: true,
+  // A witness names its leader in this refusal, in every follower-mode, and gossip goes there next.
+  needsData: true,
   forward({ client, cluster, config }, [, id, ...words]) {
     const { call, dbIndex } = callIn(words);
     const { keyspace } = cluster;

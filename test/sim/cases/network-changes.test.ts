@@ -230,6 +230,7 @@ describe("running machines with new addresses", () => {
     ["its leader's", false, {}],
     ["all but its witness's", true, {}],
     ["all but its witness's, with standalone yes", true, { standalone: "yes" }],
+    ["all but its witness's, in follower-mode standalone", true, { "follower-mode": "standalone" }],
   ])("are told to another shard that has changed addresses too: %s", (_, hasWitness, more) => {
     const options = {
       shards: 2,

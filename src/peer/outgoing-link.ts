@@ -154,6 +154,14 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     this.#attempt();
   }
 
+  /** This node's hello has changed. An attempt that is under way has the old one too, so it starts over. */
+  reopen(reason: string): void {
+    this.link?.breakSoon(reason);
+    if (this.#handshake === null || this.#stopped) return;
+    this.#handshake.abandon();
+    this.#attempt();
+  }
+
   /** The other node is running. If earlier failures have made the pause before the next attempt long, it becomes the shortest. */
   shortenPause(): void {
     if (this.#retry === null || this.#link !== null || this.#failures <= 1) return;

@@ -162,6 +162,11 @@ export class OutgoingPeer implements OutgoingOwner {
     if (this.#proxy.link !== null) visit(this.#proxy.link);
   }
 
+  /** As `OutgoingLink.reopen`, for all three. */
+  reopenLinks(reason: string): void {
+    for (const link of [this.control, this.bulk, this.#proxy]) link.reopen(reason);
+  }
+
   /** Keeps the control link alone. The owner hears at the end of the turn what becomes of requests under way. */
   leave(): void {
     this.bulk.stop();

@@ -247,7 +247,7 @@ export class Transport {
 
   /** Closes this node's own links. The new ones follow by themselves, with a new hello. */
   reopenLinks(reason: string): void {
-    for (const peer of this.#members.values()) peer.forEachLink((link) => link.breakSoon(reason));
+    for (const peer of this.#members.values()) peer.reopenLinks(reason);
   }
 
   /** Tells a former member, if it can be reached, that the entry at `index` removed it. False when it cannot. */

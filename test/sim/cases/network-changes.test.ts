@@ -286,6 +286,19 @@ describe("running machines with new addresses", () => {
     }
   });
 
+  test("a member announces its new address also on a link that it is just opening", () => {
+    const { whole, shard, leader, followers } = formed({ settings }, withCards);
+    const { name, process } = followers[0];
+    const { relocation, transport } = process.node.member;
+    whole.network.cards.addresses.get(name).push("10.1.0.100");
+    whole.network.latencyMs = 10;
+    process.run(() => transport.reopenLinks("a reset"));
+    const leaderId = leader.process.node.member.id;
+    while (transport.statistics(leaderId).state !== "connecting") whole.run(1);
+    process.run(() => relocation.moveTo("10.1.0.100"));
+    whole.runUntil("the move", () => hostsOf(shard)?.includes("10.1.0.100"), 2000);
+  });
+
   test("a single node waits for a new address, and does not take that of another card", () => {
     const { whole, shard, leader } = formed({ settings, machines: 1 }, withCards);
     const addresses = whole.network.cards.addresses.get(leader.name);

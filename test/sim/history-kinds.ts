@@ -11,6 +11,7 @@ import { runLivenessSeed } from "./lasting/liveness-history.ts";
 import { runGatewaySeed } from "./gateways/gateway-history.ts";
 import { runGatewayReadSeed } from "./gateways/read-history.ts";
 import { runCorruptionSeed } from "./corruption-history.ts";
+import { runAllFeaturesSeed } from "./all-features/history.ts";
 
 interface Kind {
   readonly run: (...args: Parameters<typeof runSeed>) => SeedResult | Promise<SeedResult>;
@@ -20,6 +21,7 @@ interface Kind {
 
 export const historyKinds = {
   cluster: { run: runSeed, flags: [] },
+  allFeatures: { run: runAllFeaturesSeed, flags: ["all-features"] },
   machines: { run: runMachineSeed, flags: ["machines"] },
   witnesses: { run: runWitnessSeed, flags: ["witnesses"] },
   witnessMachines: { run: runWitnessMachineSeed, flags: ["witnesses", "machines"] },

@@ -9,6 +9,7 @@
 //   bun run sim -- --mutants --only count-learners
 //   bun run sim -- --mutants --kind cluster=60    does not check again that the seeds 1 to 60 of that kind pass without a bug
 //
+// `--all-features` runs histories with any features and faults together, whose replies are judged by one specification.
 // `--shards` runs histories of several shards, between which slots move; `--cross-shard` the same with transactions over them.
 // `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year.
 // `--witnesses` runs two or four data nodes with a witness, also with `--machines`.

@@ -86,9 +86,9 @@ const smallValuesBytesMax = 256 * 1024;
 
 /** One attempt; `run` is called once. */
 export class TwoPhaseCommit {
-  readonly #attempt: Attempt;
+  readonly attempt: Attempt;
   readonly #findings: Findings;
-  readonly #id: string;
+  readonly id: string;
   /** On the monotonic clock. */
   readonly #startedMs: number;
   /** For a later round: when it stops waiting for its locks. */
@@ -108,18 +108,18 @@ export class TwoPhaseCommit {
 
   constructor(attempt: Attempt, findings: Findings) {
     const { clock, random, time } = attempt.session;
-    this.#attempt = attempt;
+    this.attempt = attempt;
     this.#findings = findings;
     const startMs = Math.max(Math.floor(clock.wallMs() + time.offsetMs), findings.clockMs);
     const waitMsMax = findings.rounds?.waitMsMax ?? null;
     this.#startedMs = clock.monotonicMs();
     this.#giveUpAtMs = waitMsMax === null ? null : this.#startedMs + waitMsMax;
-    this.#id = findings.rounds?.nextId(startMs) ?? `${startMs}-${randomHex(random, idDigits)}`;
-    this.#renewal = new LockRenewal(attempt.session, this.#id, findings.pace);
+    this.id = findings.rounds?.nextId(startMs) ?? `${startMs}-${randomHex(random, idDigits)}`;
+    this.#renewal = new LockRenewal(attempt.session, this.id, findings.pace);
   }
 
   *run(): Task<AttemptResult> {
-    const { session, plan } = this.#attempt;
+    const { session, plan } = this.attempt;
     // How many bytes a shard may send depends on what the shards before it have sent.
     const isSplit = plan.shares.size > 1 && plan.gathering === null;
     const isParallel = isSplit && this.#giveUpAtMs === null && mayPrepareInParallel(session);
@@ -131,14 +131,14 @@ export class TwoPhaseCommit {
     rounds?.release();
     const objection = hasGivenUp ? "contended" : (failure ?? this.#objection());
     if (objection !== null) return this.#end(objection);
-    const { tryParts } = this.#attempt;
-    const tried = tryParts === undefined ? null : yield* tryParts(this.#id, this.#findings.clockMs);
+    const { tryParts } = this.attempt;
+    const tried = tryParts === undefined ? null : yield* tryParts(this.id, this.#findings.clockMs);
     return typeof tried === "string" ? this.#end(tried) : yield* this.#commit(tried);
   }
 
   /** Null when all shards are prepared. */
   *#prepareInOrder(): Task<AttemptResult | null> {
-    const { plan, session } = this.#attempt;
+    const { plan, session } = this.attempt;
     for (const shardId of plan.shares.keys()) {
       assert(
         this.#prepared.keys().every((locked) => locked < shardId),
@@ -165,13 +165,13 @@ export class TwoPhaseCommit {
   }
 
   get #hasWaitedTooLong(): boolean {
-    return this.#attempt.session.clock.monotonicMs() >= (this.#giveUpAtMs ?? Infinity);
+    return this.attempt.session.clock.monotonicMs() >= (this.#giveUpAtMs ?? Infinity);
   }
 
   /** Null if the attempt has failed meanwhile. The call then gives up its place in the shard's lock queue. */
   *#askWhileRenewed(call: ShardCall): Task<CallOutcome | null> {
     const answer = yield* callback<CallOutcome | null>((done) => {
-      const cancel = callsOf(this.#attempt.session).ask(call, done);
+      const cancel = callsOf(this.attempt.session).ask(call, done);
       this.#renewal.failed = () => {
         cancel();
         done(null);
@@ -183,7 +183,7 @@ export class TwoPhaseCommit {
 
   /** Null when all shards are prepared. */
   *#prepareInParallel(): Task<AttemptResult | null> {
-    const { session, plan } = this.#attempt;
+    const { session, plan } = this.attempt;
     const prepares = Array.from(plan.shares.keys(), (id) => [id, this.#prepareOf(id)] as const);
     const calls = prepares.map(([shardId, prepare]) => this.#callOf(shardId, prepare));
     const answers = yield* prepareInParallel(session, calls);
@@ -196,7 +196,7 @@ export class TwoPhaseCommit {
 
   /** The call is about to be sent. */
   #callOf(shardId: ShardId, prepare: Prepare): ShardCall {
-    const { abortAtMs = this.#giveUpAtMs ?? undefined, session, untilMs } = this.#attempt;
+    const { abortAtMs = this.#giveUpAtMs ?? undefined, session, untilMs } = this.attempt;
     const args = prepareArgs(this.#findings.clockMs, prepare);
     this.#asked.add(shardId);
     this.#renewal.add(shardId, args);
@@ -211,7 +211,7 @@ export class TwoPhaseCommit {
 
   /** Null when the shard is prepared. */
   #takeReply(shardId: ShardId, prepare: Prepare, answer: CallOutcome): AttemptResult | null {
-    const { session } = this.#attempt;
+    const { session } = this.attempt;
     const prepared = decoded(answer, readPrepared);
     // A shard that has refused needs no abort. One for each retry would fill a slow log faster than it commits.
     const mayHoldLocks = prepared === null ? answer.kind === "unknown" : prepared.outcome === "prepared";
@@ -230,8 +230,8 @@ export class TwoPhaseCommit {
   }
 
   #prepareOf(shardId: ShardId): Prepare {
-    const { session, plan, checked, taken } = this.#attempt;
-    const opening = openingOf(this.#attempt, shardId);
+    const { session, plan, checked, taken } = this.attempt;
+    const opening = openingOf(this.attempt, shardId);
     const { gathering, home } = plan;
     const keys = gathering === null ? [] : opening.keys;
     const isOverwritten = keys.map((key) => gathering?.overwritten.has(idOfKey(key)) === true);
@@ -239,7 +239,7 @@ export class TwoPhaseCommit {
     const written = gathering === null && plan.probes.length === 0 ? opening.calls : checked;
     return {
       ...opening,
-      id: this.#id,
+      id: this.id,
       home,
       needsMemory: foundCalls(session.commands, written).some(needsMemory),
       probes: stepsOf(plan.probes, shardId),
@@ -255,7 +255,7 @@ export class TwoPhaseCommit {
   }
 
   #stubRequestOf(shardId: ShardId): StubRequest | null {
-    const { gathering, shares } = this.#attempt.plan;
+    const { gathering, shares } = this.attempt.plan;
     const { rounds } = this.#findings;
     if (gathering?.values == null || rounds === null) return null;
     const { keys } = shares.get(shardId)!;
@@ -267,20 +267,20 @@ export class TwoPhaseCommit {
   }
 
   get #sentBytesMax(): number {
-    const { gathering, home } = this.#attempt.plan;
-    const leftBytes = Math.max(0, travelBytesMaxOf(this.#attempt) - this.#travellingBytes);
+    const { gathering, home } = this.attempt.plan;
+    const leftBytes = Math.max(0, travelBytesMaxOf(this.attempt) - this.#travellingBytes);
     if (this.#findings.home !== null || gathering?.isHomeFixed === true) return leftBytes;
     return Math.min(leftBytes, Math.max(smallValuesBytesMax, this.#prepared.get(home)?.sentBytes ?? 0));
   }
 
   get #travellingBytes(): number {
-    const { home } = this.#attempt.plan;
+    const { home } = this.attempt.plan;
     return [...this.#prepared].reduce((sum, [id, { sentBytes }]) => sum + (id === home ? 0 : sentBytes), 0);
   }
 
   /** Why the transaction cannot be committed although all shards are prepared; null if it can. */
   #objection(): AttemptResult | null {
-    const { plan } = this.#attempt;
+    const { plan } = this.attempt;
     const { clockMs, owners } = this.#findings;
     const all = [...this.#prepared.values()];
     // The key has expired for one shard's clock, and not yet for its own.
@@ -303,7 +303,7 @@ export class TwoPhaseCommit {
   /** A script outside the home has to be tried at the transaction's time, which is known only once all shards are locked. */
   #objectionOfTrials(): AttemptResult | null {
     const { clockMs, rounds } = this.#findings;
-    if (rounds === null || (this.#attempt.plan.triedShardIds ?? []).length === 0) return null;
+    if (rounds === null || (this.attempt.plan.triedShardIds ?? []).length === 0) return null;
     const needs = [...this.#prepared.values()].find((prepared) => prepared.needs != null)?.needs ?? null;
     if (needs === null && rounds.atMs !== 0) return null;
     if (needs === null) rounds.atMs = clockMs;
@@ -312,7 +312,7 @@ export class TwoPhaseCommit {
   }
 
   #objectionOfNames(): AttemptResult | null {
-    const { plan, session } = this.#attempt;
+    const { plan, session } = this.attempt;
     const listings = plan.gathering?.listings ?? null;
     if (listings === null) return null;
     const all = Array.from(this.#prepared.values(), ({ listed }) => listed);
@@ -331,7 +331,7 @@ export class TwoPhaseCommit {
   }
 
   #chooseHome(): AttemptResult {
-    const { plan, session } = this.#attempt;
+    const { plan, session } = this.attempt;
     const { gathering, home, shares, steps } = plan;
     const { rounds } = this.#findings;
     const sizes = [...this.#prepared].sort(([, one], [, other]) => other.sentBytes - one.sentBytes);
@@ -340,9 +340,9 @@ export class TwoPhaseCommit {
       (sum, [id, { sentBytes }]) => sum + (id === best ? 0 : sentBytes),
       0,
     );
-    if (travellingBytes <= travelBytesMaxOf(this.#attempt)) this.#findings.home = best;
+    if (travellingBytes <= travelBytesMaxOf(this.attempt)) this.#findings.home = best;
     else if (rounds?.dropGuesses() !== true) {
-      if (travellingBytes <= travelBytesMax) return refusalOfReply(this.#attempt);
+      if (travellingBytes <= travelBytesMax) return refusalOfReply(this.attempt);
       const keyspace = session.keyspace();
       const calls = foundCalls(session.commands, steps);
       const keys = [...shares.values()].flatMap((share) => share.keys.values().toArray());
@@ -353,13 +353,13 @@ export class TwoPhaseCommit {
   }
 
   *#commit(tried: ReadonlyMap<ShardId, TriedEnding> | null): Task<AttemptResult> {
-    const { session, plan } = this.#attempt;
+    const { session, plan } = this.attempt;
     this.#assertPrepared();
     const probes = new Map(Array.from(this.#prepared, ([shardId, prepared]) => [shardId, prepared.probes]));
     const verdict = plan.decide(repliesOf(plan.probes, probes));
-    const replyBytesMax = homeReplyLimitOf(this.#attempt, this.#prepared.values());
-    if ((replyBytesMax ?? 0) < 0) return this.#end(refusalOfReply(this.#attempt));
-    const home = homeForPop(this.#attempt, probes, verdict);
+    const replyBytesMax = homeReplyLimitOf(this.attempt, this.#prepared.values());
+    if ((replyBytesMax ?? 0) < 0) return this.#end(refusalOfReply(this.attempt));
+    const home = homeForPop(this.attempt, probes, verdict);
     if (home !== null) return ((this.#findings.home = home), this.#end("again"));
     const endings = new Map(
       Array.from(plan.shares.keys(), (shardId) => [
@@ -368,7 +368,7 @@ export class TwoPhaseCommit {
       ]),
     );
     const args = commitArgs(this.#findings.clockMs, {
-      id: this.#id,
+      id: this.id,
       endings,
       gathered: this.#gathered(),
       isGathered: plan.gathering !== null,
@@ -402,14 +402,14 @@ export class TwoPhaseCommit {
     const byShard = known ?? (yield* this.#finish(decided, endings));
     // Pipelines keep their throughput. Those of tracking clients do not come here.
     if (plan.isPipeline !== true)
-      yield* awaitEvictions(session, this.#attempt.checked, this.#writtenShards(known === null));
+      yield* awaitEvictions(session, this.attempt.checked, this.#writtenShards(known === null));
     if (steps.some(({ shardId }) => !byShard.has(shardId))) return outcomeOfError(crossShardErrors.replyLost);
     return outcomeOf(verdict.merge(repliesOf(steps, byShard)));
   }
 
   #assertPrepared(): void {
     const { clockMs } = this.#findings;
-    for (const shardId of this.#attempt.plan.shares.keys()) {
+    for (const shardId of this.attempt.plan.shares.keys()) {
       const prepared = this.#prepared.get(shardId);
       assert(prepared?.outcome === "prepared", "every shard to be locked before the COMMIT");
       assert(prepared.clockMs <= clockMs, "a transaction's time not to precede that of any part");
@@ -418,7 +418,7 @@ export class TwoPhaseCommit {
   }
 
   *#writtenShards(haveFinished: boolean): Iterable<WrittenShard> {
-    const { home, shares } = this.#attempt.plan;
+    const { home, shares } = this.attempt.plan;
     for (const [shardId, { keys }] of shares)
       yield { shardId, lockedKey: haveFinished || shardId === home ? undefined : keys.values().next().value };
   }
@@ -430,7 +430,7 @@ export class TwoPhaseCommit {
   /** If guessed values were too large and are needed, the shard that has most of them is the better home. */
   #afterLack(needs: Needs): AttemptResult {
     const findings = this.#findings;
-    const { values } = this.#attempt.plan.gathering ?? {};
+    const { values } = this.attempt.plan.gathering ?? {};
     const withheld = new Set(this.#stubs.map(idOfKey).filter((id) => values?.guessed.has(id) === true));
     const wantsMoreValues = needs.details?.reads.some((key) => withheld.has(idOfKey(key))) === true;
     if (wantsMoreValues)
@@ -453,7 +453,7 @@ export class TwoPhaseCommit {
   }
 
   #gathered(): readonly Gathered[] {
-    const { gathering, home, shares } = this.#attempt.plan;
+    const { gathering, home, shares } = this.attempt.plan;
     return [...(gathering === null ? [] : this.#prepared)]
       .filter(([shardId]) => shardId !== home)
       .map(([shardId, { pieces, existing }]) => ({
@@ -465,7 +465,7 @@ export class TwoPhaseCommit {
   }
 
   #allKeys(): AllKeys | null {
-    const { gathering, shares } = this.#attempt.plan;
+    const { gathering, shares } = this.attempt.plan;
     if (gathering?.listings == null) return null;
     const counts: number[] = [];
     for (const { listed } of this.#prepared.values())
@@ -486,7 +486,7 @@ export class TwoPhaseCommit {
     decided: Outcome,
     endings: ReadonlyMap<ShardId, Ending>,
   ): Task<ReadonlyMap<ShardId, readonly string[]>> {
-    const { session, plan } = this.#attempt;
+    const { session, plan } = this.attempt;
     assert(decided.outcome === "committed", "only the home's commit to let other shards run their parts");
     const others =
       plan.gathering === null
@@ -498,7 +498,7 @@ export class TwoPhaseCommit {
       session,
       others.map(([shardId, ending]) => ({
         shardId,
-        args: finishArgs(this.#findings.clockMs, this.#id, ending),
+        args: finishArgs(this.#findings.clockMs, this.id, ending),
         isRepeatable: true,
         replyBytesMax: plan.isPipeline === true ? session.replyBytesMax : undefined,
       })),
@@ -506,7 +506,7 @@ export class TwoPhaseCommit {
     const outcomes = answers.map((answer) => decoded(answer, readOutcome));
     for (const outcome of outcomes) this.#hear(outcome?.clockMs ?? 0);
     if (others.length > 0 && !outcomes.includes(null))
-      session.finished(plan.home, this.#id, this.#findings.clockMs);
+      session.finished(plan.home, this.id, this.#findings.clockMs);
     const all = [
       [plan.home, decided] as const,
       ...others.map(([shardId], at) => [shardId, outcomes[at]] as const),
@@ -518,15 +518,15 @@ export class TwoPhaseCommit {
 
   #end(result: AttemptResult): AttemptResult {
     assert(!this.#mayBeCommitted, "the coordinator to abort only while no COMMIT can take effect");
-    const { plan, session } = this.#attempt;
+    const { plan, session } = this.attempt;
     const { clockMs, rounds } = this.#findings;
     this.#renewal.stop();
     const tookMs = session.clock.monotonicMs() - this.#startedMs - this.#longestWaitMs;
     // The time in a lock queue does not count towards the timeout, also if a stall has ended it.
     const availableMs = Math.min(this.#renewal.heardMs, session.clock.monotonicMs()) - this.#startedMs;
     this.#findings.waitedMs += Math.max(0, availableMs - this.#waitedMs);
-    if (result !== "next") abortOn(session, this.#asked, this.#id, clockMs);
-    else rounds!.keep(this.#id, this.#asked, tookMs, clockMs);
+    if (result !== "next") abortOn(session, this.#asked, this.id, clockMs);
+    else rounds!.keep(this.id, this.#asked, tookMs, clockMs);
     if (result === "next" && plan.gathering?.values != null)
       rounds!.freezeTime(plan.gathering.listings !== null, clockMs);
     return result;

@@ -14,17 +14,12 @@ export interface ToleratedFaultsOptions {
   readonly electionTimeoutMs: number;
   /** Faults by kind, to which these are added. */
   readonly counts: Record<string, number>;
+  /** Is called when a fault begins, and its result when the shard has caught up. `isLost`: the server's clients lose it. */
+  readonly struck?: (host: string, isLost: boolean) => () => void;
 }
 
-const serverFaults = [
-  "kill",
-  "power-cut",
-  "terminate",
-  "freeze",
-  "isolate",
-  "isolate-one-way",
-  "cut-one-peer",
-] as const;
+const lossFaults = ["kill", "power-cut", "terminate", "freeze"] as const;
+const serverFaults = [...lossFaults, "isolate", "isolate-one-way", "cut-one-peer"] as const;
 const linkFaults = ["cut-gateway", "cut-gateway-from-two", "break-link", "tear-link", "forget-link"] as const;
 const kinds = [...serverFaults, "kill", ...linkFaults, "snapshot"] as const;
 
@@ -50,20 +45,23 @@ export class ToleratedFaults {
   }
 
   *#allFaults(): Steps {
-    const { shard, random, electionTimeoutMs } = this.#options;
+    const { shard, random, electionTimeoutMs, struck, world } = this.#options;
+    const hasGateways = world.gateways.length > 0;
     for (;;) {
       yield random.below(electionTimeoutMs);
       if (!this.#isStriking) break;
       const victim = (random.below(3) > 0 ? shard.leader : undefined) ?? this.#pick(shard.machines);
-      const kind = this.#pick(kinds);
+      const kind = this.#pick(hasGateways ? kinds : kinds.filter((each) => !each.startsWith("cut-gateway")));
       // The gateway then depends on the third server.
-      const isCombined = serverFaults.some((each) => each === kind) && random.below(4) === 0;
+      const isCombined = serverFaults.some((each) => each === kind) && random.below(4) === 0 && hasGateways;
       const heal = isCombined ? this.#cutGateway([this.#pick(this.#peersOf(victim))]) : null;
       if (isCombined) yield random.below(electionTimeoutMs);
       this.#record(kind, victim);
+      const ended = struck?.(victim.name, lossFaults.includes(kind));
       yield* this.#strike(kind, victim);
       heal?.();
       yield* this.#catchUp();
+      ended?.();
     }
     this.isOver = true;
   }
@@ -72,8 +70,9 @@ export class ToleratedFaults {
     const { world, random, electionTimeoutMs } = this.#options;
     const { network, machines } = world.whole;
     const forMs = 1 + random.below(this.#pick([1, 3, 3]) * electionTimeoutMs);
-    const link = new Set([victim.name, this.#pick(world.gateways).name]);
     const peers = this.#peersOf(victim);
+    const others = this.#options.struck === undefined ? world.gateways : [...world.gateways, ...machines];
+    const link = new Set([victim.name, this.#pick(others.filter((other) => other !== victim)).name]);
     switch (kind) {
       case "kill":
         victim.kill();

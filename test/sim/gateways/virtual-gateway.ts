@@ -19,27 +19,43 @@ export interface VirtualGatewayOptions {
   readonly wallOffsetMs: number;
 }
 
-export class VirtualGateway implements Station {
+export class VirtualGateway {
   readonly name: string;
-  readonly busyMs = 0;
   /** As of a `VirtualMachine`. The process itself takes none. */
   readonly memory = { limitBytes: Infinity, otherBytes: 0 };
-  readonly serving: GatewayAssembly;
+  serving: GatewayAssembly;
+  readonly #options: VirtualGatewayOptions;
   readonly #world: VirtualWorld;
-  #isAlive = true;
+  /** Changes when a process starts or ends. */
+  #lifeCount = 0;
   /** What happens while the process is frozen. */
   #delayed: (() => void)[] | null = null;
 
   /** Starts the process. */
-  constructor(world: VirtualWorld, { name, settings, featureLevel, wallOffsetMs }: VirtualGatewayOptions) {
-    const { network, time } = world;
-    this.name = name;
+  constructor(world: VirtualWorld, options: VirtualGatewayOptions) {
+    this.name = options.name;
     this.#world = world;
+    this.#options = options;
+    this.start();
+  }
+
+  /** Starts another process after `kill`. */
+  start(): void {
+    const world = this.#world;
+    const { network, time } = world;
+    const { name, settings, featureLevel, wallOffsetMs } = this.#options;
+    const lifeCount = ++this.#lifeCount;
+    const run = (callback: () => void): void => {
+      if (lifeCount !== this.#lifeCount) return;
+      if (this.#delayed === null) callback();
+      else this.#delayed.push(() => run(callback));
+    };
+    const station: Station = { name, busyMs: 0, run };
     const config = new Config();
     loadSettings(config, { role: "gateway", ...settings });
     const error = applyRole(config) ?? applyStandalone(config);
     assert(error === null, `the options of a gateway to be accepted: ${error}`);
-    const clock = new VirtualClock(time, this, Object.assign(new MachineClocks(time), { wallOffsetMs }));
+    const clock = new VirtualClock(time, station, Object.assign(new MachineClocks(time), { wallOffsetMs }));
     this.serving = new GatewayAssembly({
       ...virtualHost,
       config,
@@ -48,12 +64,12 @@ export class VirtualGateway implements Station {
       memoryBudget: virtualBudget({ clock, config, memory: this.memory, processBytes: () => 0 }),
       logger: world.loggerOf(name),
       random: new SeededRandom(world.random.uint32()),
-      network: network.of(this),
+      network: network.of(station),
       featureLevel,
       events: { changed: () => undefined, ended: () => this.kill() },
     });
     network.switchOn(name);
-    network.listen(this, (end) => adopt(this.serving.server, end));
+    network.listen(station, (end) => adopt(this.serving.server, end));
     this.serving.start();
   }
 
@@ -61,14 +77,9 @@ export class VirtualGateway implements Station {
     return this.serving.gateway.isReady;
   }
 
-  readonly run = (callback: () => void): void => {
-    if (!this.#isAlive) return;
-    if (this.#delayed === null) callback();
-    else this.#delayed.push(callback);
-  };
-
   kill(): void {
-    this.#isAlive = false;
+    this.#lifeCount++;
+    this.#delayed = null;
     this.#world.network.abandon(this.name, false);
     this.#world.trace.event(this.name, "killed");
   }
@@ -82,6 +93,6 @@ export class VirtualGateway implements Station {
   resume(): void {
     const delayed = this.#delayed ?? [];
     this.#delayed = null;
-    for (const callback of delayed) this.run(callback);
+    for (const callback of delayed) callback();
   }
 }

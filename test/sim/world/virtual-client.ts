@@ -29,6 +29,8 @@ export class VirtualClient {
   wasConnected = false;
   /** It was the client that ended the connection. */
   hasLeft = false;
+  /** If set, it gets all replies and push messages, and null when the connection ends. */
+  listener: Answer | null = null;
 
   constructor(network: VirtualNetwork, host: string, target: string) {
     this.host = host;
@@ -105,6 +107,10 @@ export class VirtualClient {
     if (this.#isOver) return;
     this.#parser.push(new Uint8Array(chunk));
     for (let reply = this.#parser.next(); reply !== null && !this.#isOver; reply = this.#parser.next()) {
+      if (this.listener !== null) {
+        this.listener(reply);
+        continue;
+      }
       if (reply.kind === "push") {
         this.pushes.push(reply);
         continue;
@@ -122,6 +128,7 @@ export class VirtualClient {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const answer of waiting) answer(null);
+    this.listener?.(null);
   }
 }
 

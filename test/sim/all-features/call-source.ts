@@ -1,0 +1,105 @@
+// The commands of one history. They come from the generator of the differential tests, and a seed uses only some of them, so that those meet
+// often.
+
+import { allCommands } from "../../../src/commands/all-commands.ts";
+import type { SeededRandom } from "../../../src/base/random.ts";
+import { goesThroughLog } from "../../../src/engine/command.ts";
+import { keysOf } from "../../../src/engine/keys-of.ts";
+import { CommandGenerator } from "../../differential/generator/generator.ts";
+import { chance, pick } from "../../differential/generator/values.ts";
+import { type Args, commandOf } from "./operation.ts";
+
+/** The types of a history, each with the commands without which its keys would stay empty. */
+const fillers = {
+  list: ["rpush", "lpush"],
+  "sorted-set": ["zadd"],
+  stream: ["xadd", "xgroup"],
+  string: ["set", "incr"],
+  hash: ["hset"],
+  set: ["sadd"],
+  bitmap: ["setbit"],
+  hyperloglog: ["pfadd"],
+};
+const likelyGroups = ["list", "list", "sorted-set", "stream", "string"];
+/** Their results are random, or depend on how a node stores a value. */
+const unspecified = new Set(["spop", "object", "restore", "sort", "sort_ro"]);
+/** With several shards, these are documented to differ from one server. */
+const onOneShard = new Set(["swapdb", "dbsize"]);
+const timeoutsMs = [0, 0, 20, 300, 2000, 15_000];
+const sampledCallCount = 300;
+
+/** Runs the calls in ARGV, each after its length. The last argument only makes the script's call unique. */
+const callsScript = `local replies, at = {}, 1
+while at < #ARGV do
+  replies[#replies + 1] = redis.pcall(unpack(ARGV, at + 1, at + ARGV[at]))
+  at = at + ARGV[at] + 1
+end`;
+/** Repeating nothing uses up the steps at once. */
+const endlessLoop = "while true do local s = (''):rep(1e8) end";
+
+export const channels = ["news", "alerts"];
+
+export function isEndless(args: Args): boolean {
+  return args[0] === "EVAL" && args[1].includes(endlessLoop);
+}
+
+export class CallSource {
+  /** Those that its commands often use. */
+  readonly keys: readonly string[];
+  readonly #commands;
+  readonly #hasShards: boolean;
+  #uniqueCount = 0;
+
+  constructor(random: SeededRandom, hasShards: boolean) {
+    const groups = new Set([pick(random, likelyGroups)]);
+    for (const group of [...Object.keys(fillers), "generic", "server"])
+      if (chance(random, 12)) groups.add(group);
+    const percent = pick(random, [15, 40, 100]);
+    this.#hasShards = hasShards;
+    this.#commands = allCommands.flatMap((command) => {
+      const { group, name } = command;
+      if (!groups.has(group) || unspecified.has(name) || (hasShards && onOneShard.has(name))) return [];
+      if (fillers[group]?.includes(name)) return [command, command];
+      const isLikely = command.findsNothing !== undefined && chance(random, 50);
+      return isLikely || (command.scope === "data" && chance(random, percent)) ? [command] : [];
+    });
+    const draw = this.drawer(random);
+    const calls = Array.from({ length: sampledCallCount }, () => draw());
+    this.keys = [...new Set(calls.flatMap((args) => keysOf(commandOf(args), args).map((at) => args[at])))];
+  }
+
+  /** A function that returns the next call of one client. */
+  drawer(random: SeededRandom): () => Args {
+    const generator = new CommandGenerator(this.#commands, random.uint32());
+    return () => {
+      for (;;) {
+        const { args, expiresSoon } = generator.next();
+        const command = commandOf(args);
+        // Each shard has a clock of its own.
+        if (command === null || (expiresSoon && this.#hasShards)) continue;
+        if (command.tips?.includes("nondeterministic_output") && !goesThroughLog(command)) continue;
+        if (command.waits?.(args) !== true) return args;
+        // What these IDs stand for depends on when the command has begun to wait.
+        if (args.includes("$") || args.includes("+")) continue;
+        const { at, unitMs } = command.timeoutOf(args);
+        return args.with(at, String(pick(random, timeoutsMs) / unitMs));
+      }
+    };
+  }
+
+  publish(random: SeededRandom): Args {
+    return ["PUBLISH", pick(random, channels), `message ${++this.#uniqueCount}`];
+  }
+
+  /** A script that runs `calls`, and then returns their replies unless it `loops`. */
+  script(calls: readonly Args[], declaresKeys: boolean, loops: boolean): Args {
+    const number = ++this.#uniqueCount;
+    // A node refuses a script that it has stopped shortly before.
+    const end = loops ? `local number = ${number} ${endlessLoop}` : "return replies";
+    const keys = declaresKeys
+      ? calls.flatMap((args) => keysOf(commandOf(args), args).map((at) => args[at]))
+      : [];
+    const encoded = calls.flatMap((args) => [String(args.length), ...args]);
+    return ["EVAL", `${callsScript} ${end}`, String(keys.length), ...keys, ...encoded, String(number)];
+  }
+}

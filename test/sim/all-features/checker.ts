@@ -1,0 +1,264 @@
+// Judges every reply and message of a history by the specification. That runs the writes in the order of the run, and so passes through
+// the states 0, 1, 2, …. Each connection is followed through them:
+//
+//   a write that took effect   must be next in its connection, and have the specification's reply
+//   any other operation        must have the specification's reply, and no effect, in a state between its request and its reply
+//   a message                  must come at the place of its PUBLISH
+//
+// An operation takes the earliest state that fits, which leaves the most states to those behind it.
+
+import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { textOf } from "../world/virtual-client.ts";
+import { type Causes, hasUnknownOutcome, isDeviating } from "./deviations.ts";
+import { checkMessages, type Published } from "./messages.ts";
+import {
+  brief,
+  type Connection,
+  describeOperation,
+  errorOf,
+  type Operation,
+  timeoutMsOf,
+  commandOf,
+  signatureOf,
+  signaturesOf,
+} from "./operation.ts";
+import { dataOf, isSameReply, Specification, type Watched } from "./specification.ts";
+import type { Write } from "./write-order.ts";
+import { type InnerCall } from "../../../src/engine/transactions/codec.ts";
+
+export interface CheckedRun {
+  readonly connections: readonly Connection[];
+  readonly writes: readonly Write[];
+  readonly causes: Causes;
+  /** Of the shards, at the end. */
+  readonly keyspaces: readonly Keyspace[];
+  /** When the clients that were still blocked have left. */
+  readonly endMs: number;
+}
+
+/** How far a connection has been followed. */
+interface Cursor {
+  readonly connection: Connection;
+  at: number;
+  /** What the specification has replied to the next operation so far. */
+  tried: Set<string>;
+  /** Its WATCH, while that can still be placed in a later state. */
+  openWatch: Operation | null;
+}
+
+/** A timeout may end so much too early, because clocks count whole milliseconds. */
+const timeoutSlackMs = 3;
+const shownOperationsMax = 6;
+
+export class Checker {
+  readonly #run: CheckedRun;
+  readonly #specification = new Specification();
+  readonly #cursors: Map<Connection, Cursor>;
+  /** The state in which each write runs, or its last attempt. */
+  readonly #places = new Map<Operation, number>();
+  /** The keys of each WATCH in the first and in the last state that it may have seen. */
+  readonly #watched = new Map<Operation, { first: Watched; last: Watched }>();
+  readonly #published: Published[] = [];
+  /** By their texts: the writes that have published them. */
+  readonly #publishers = new Map<string, Operation>();
+  /** The executions that have taken elements which no client has got, and which are not put back yet. */
+  readonly #taken: Write[] = [];
+  #state = 0;
+
+  constructor(run: CheckedRun) {
+    this.#run = run;
+    this.#cursors = new Map(
+      run.connections.map((connection) => [
+        connection,
+        { connection, at: 0, tried: new Set(), openWatch: null },
+      ]),
+    );
+    for (const [place, { operation }] of run.writes.entries()) {
+      if (operation !== null) this.#places.set(operation, place);
+      for (const arg of operation?.calls.flat() ?? [])
+        if (arg.startsWith("message ")) this.#publishers.set(arg, operation);
+    }
+  }
+
+  /** Throws at the first thing that is wrong. */
+  check(): void {
+    const { causes, connections, keyspaces, writes } = this.#run;
+    for (; this.#state <= writes.length; this.#state++) {
+      for (const cursor of this.#cursors.values()) this.#advance(cursor);
+      if (this.#state < writes.length) this.#write(writes[this.#state]);
+    }
+    for (const cursor of this.#cursors.values()) this.#checkEnd(cursor);
+    for (const write of this.#taken) this.#checkTaken(write);
+    checkMessages(connections, this.#published);
+    for (const connection of connections) {
+      const { endedMs, hasLeft, name, operations, target } = connection;
+      const fromMs = operations.find(({ reply }) => reply === null)?.sentMs ?? endedMs;
+      if (
+        !hasLeft &&
+        endedMs < Infinity &&
+        !causes.explain("closed connection", connection, [fromMs, endedMs])
+      )
+        this.#fail(
+          this.#cursors.get(connection),
+          `${target} has closed ${name} at ${endedMs} without a cause`,
+        );
+    }
+    const [expected, found] = [dataOf([this.#specification.keyspace]), dataOf(keyspaces)];
+    for (const name of new Set([...expected.keys(), ...found.keys()])) {
+      const [one, other] = [found, expected].map((data) => JSON.stringify(data.get(name)) ?? "missing");
+      if (one !== other) throw new Error(`key ${name} is ${brief(one, 500)}, and not ${brief(other, 500)}`);
+    }
+  }
+
+  #advance(cursor: Cursor): void {
+    const { operations } = cursor.connection;
+    const { openWatch } = cursor;
+    if (openWatch !== null && this.#hasBegunBy(openWatch.answeredMs))
+      this.#watched.get(openWatch).last = this.#specification.watch(openWatch);
+    for (; cursor.at < operations.length && this.#settles(cursor, operations[cursor.at]); cursor.at++)
+      cursor.tried.clear();
+  }
+
+  /** Whether the operation has its place in this state, or needs none. Throws if no later state can be its place. */
+  #settles(cursor: Cursor, operation: Operation): boolean {
+    const { answeredMs, kind, sentMs } = operation;
+    const place = this.#places.get(operation);
+    if (kind === "message") return this.#settlesMessage(cursor, operation);
+    if (isDeviating(errorOf(operation))) {
+      if (this.#run.causes.explain("error", operation, [sentMs, answeredMs])) return true;
+      this.#fail(cursor, "an error has no cause");
+    }
+    if (place !== undefined && this.#run.writes[place].isHeard) return place < this.#state;
+    if (hasUnknownOutcome(operation)) return true;
+    if (this.#hasEndedBefore(sentMs)) return false;
+    if (this.#fits(cursor, operation)) return true;
+    if (this.#hasEndedBefore(answeredMs)) return false;
+    return this.#fail(cursor, `no state gives this reply, but ${[...cursor.tried].join(" or ")}`);
+  }
+
+  #fits(cursor: Cursor, operation: Operation): boolean {
+    const { answeredMs, kind, reply, sentMs } = operation;
+    if (kind === "watch") {
+      const first = this.#specification.watch(operation);
+      this.#watched.set((cursor.openWatch = operation), { first, last: first });
+    }
+    if (kind === "subscribe" || kind === "unsubscribe")
+      return textOf(reply).startsWith(`[${kind}, ${operation.calls[0][1]}, `);
+    if (kind === "watch" || kind === "local") return reply.kind !== "error";
+    const timeoutMs = timeoutMsOf(operation);
+    if (reply.kind === "nil" && answeredMs - sentMs < (timeoutMs ?? 0) - timeoutSlackMs)
+      this.#fail(cursor, "a blocked command has timed out too early");
+    const isAborted = kind === "transaction" && reply.kind === "nil";
+    if (
+      isAborted &&
+      operation.watch !== null &&
+      this.#run.causes.explain("failed EXEC", operation, [operation.watch.sentMs, answeredMs])
+    )
+      return true;
+    const difference = this.#specification.differenceTo(
+      reply,
+      operation,
+      this.#watchedBy(operation, isAborted ? "first" : "last"),
+    );
+    if (difference !== null) cursor.tried.add(brief(difference, 200));
+    return difference === null;
+  }
+
+  /** With several shards, a message is on its way to the subscriber's shard until its PUBLISH is answered. */
+  #settlesMessage(cursor: Cursor, { calls }: Operation): boolean {
+    const publisher = this.#publishers.get(calls[0][1]);
+    if (publisher === undefined) this.#fail(cursor, "nothing that took effect has published this message");
+    if (process.env.LAX) return true;
+    const place = this.#places.get(publisher);
+    const isRelayed = this.#run.keyspaces.length > 1;
+    if (isRelayed ? !this.#hasBegunBy(publisher.answeredMs) : this.#state > place + 1)
+      this.#fail(
+        cursor,
+        `the message comes after a reply from a later state; ${describeOperation(publisher)}`,
+      );
+    return isRelayed ? !this.#hasEndedBefore(publisher.sentMs) : this.#state >= place;
+  }
+
+  #write(write: Write): void {
+    const { attempt, execution, isHeard, operation } = write;
+    const specification = this.#specification;
+    specification.setClock(execution.clockMs);
+    if (execution.kind === "requeue") this.#requeue(execution.calls[0]);
+    if (operation === null) return;
+    const cursor = this.#cursors.get(operation.connection);
+    if (isHeard && cursor.connection.operations[cursor.at] !== operation)
+      this.#fail(
+        cursor,
+        `no state before a later write gives this reply, but ${[...cursor.tried].join(" or ")}; that write is ${describeOperation(operation)}`,
+      );
+    const expected =
+      attempt === null || isHeard
+        ? specification.run(operation, this.#watchedBy(operation, "last"))
+        : specification.call(attempt, operation.dbIndex);
+    for (const [channel, text] of specification.published)
+      this.#published.push({ channel, text, publisher: operation });
+    if (!isHeard && attempt !== null && expected.kind !== "nil" && expected.kind !== "error")
+      this.#taken.push(write);
+    if (!isHeard) return;
+    cursor.openWatch = null;
+    if (!isSameReply(operation, expected, operation.reply))
+      this.#fail(cursor, `the specification replies ${brief(textOf(expected), 400)}`);
+  }
+
+  #requeue({ args, dbIndex }: InnerCall): void {
+    const signature = signatureOf(args.slice(2 + Number(args[1])), dbIndex);
+    const at = this.#taken.findLastIndex(({ operation }) => signaturesOf(operation).includes(signature));
+    if (at < 0) throw new Error(`${args.join(" ")} puts back what no client has missed`);
+    this.#taken.splice(at, 1);
+    this.#specification.call(args, dbIndex);
+  }
+
+  /** A pop that does not block is like any write whose reply is lost. A moved or delivered element is still in the data. */
+  #checkTaken({ execution: { atMs }, operation }: Write): void {
+    const mayBeLost = timeoutMsOf(operation) !== null && commandOf(operation.calls[0]).pop !== undefined;
+    if (
+      hasUnknownOutcome(operation) &&
+      (!mayBeLost || this.#run.causes.explain("lost element", operation, [atMs, atMs]))
+    )
+      return;
+    throw new Error(
+      `what was taken at ${atMs} has reached no client, and was not put back: ${describeOperation(operation)}`,
+    );
+  }
+
+  #watchedBy({ watch }: Operation, state: "first" | "last"): Watched {
+    return this.#watched.get(watch)?.[state] ?? [];
+  }
+
+  /** A command that was still blocked at the end has nothing to take. */
+  #checkEnd(cursor: Cursor): void {
+    const { endedMs, operations } = cursor.connection;
+    if (cursor.at < operations.length) this.#fail(cursor, "it has no place in any state");
+    const open = operations.find(({ reply }) => reply === null);
+    if (open === undefined || endedMs !== this.#run.endMs) return;
+    cursor.at = operations.indexOf(open);
+    if (this.#specification.differenceTo({ kind: "nil" }, open, []) !== null)
+      this.#fail(cursor, "it is still blocked, although it could be served");
+  }
+
+  /** Of the current state. */
+  #hasBegunBy(atMs: number): boolean {
+    return this.#state === 0 || this.#run.writes[this.#state - 1].execution.atMs <= atMs;
+  }
+
+  #hasEndedBefore(atMs: number): boolean {
+    return (this.#run.writes[this.#state]?.execution.atMs ?? Infinity) < atMs;
+  }
+
+  #fail({ at, connection }: Cursor, problem: string): never {
+    const { operations } = connection;
+    const earlier = operations.slice(Math.max(0, at - shownOperationsMax), at).map(describeOperation);
+    const writes = this.#run.writes.slice(Math.max(0, this.#state - shownOperationsMax), this.#state + 1);
+    const describeWrite = ({ execution: { atMs, calls, kind }, operation }) =>
+      `at ${atMs.toFixed(1)}: ${operation === null ? `${kind} ${calls[0]?.args.join(" ") ?? ""}` : describeOperation(operation)}`;
+    const lines = [problem, ...(at < operations.length ? [describeOperation(operations[at])] : [])];
+    throw new Error(
+      [...lines, "before it:", ...earlier, "the last writes:", ...writes.map(describeWrite)].join("\n  "),
+    );
+  }
+}

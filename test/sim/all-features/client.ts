@@ -1,0 +1,257 @@
+// One client of a history. It sends operations alone, in pipelines, and while earlier ones are open, and connects again when its connection
+// has ended. It judges no reply: checker.ts does that afterwards.
+
+import type { SeededRandom } from "../../../src/base/random.ts";
+import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
+import { chance, pick } from "../../differential/generator/values.ts";
+import { runSteps, type Steps } from "../gateways/steps.ts";
+import { textOf, type VirtualClient } from "../world/virtual-client.ts";
+import type { VirtualWorld } from "../world/virtual-world.ts";
+import { type CallSource, channels } from "./call-source.ts";
+import {
+  type Args,
+  commandOf,
+  type Connection,
+  errorOf,
+  type Operation,
+  type OperationKind,
+  signaturesOf,
+  timeoutMsOf,
+} from "./operation.ts";
+
+/** What all clients of a history share. */
+export interface Audience {
+  readonly world: VirtualWorld;
+  readonly source: CallSource;
+  readonly connections: Connection[];
+  /** Those of the writes whose outcome is not known. */
+  readonly openSignatures: Set<string>;
+  /** Nodes and gateways. */
+  targets(): readonly string[];
+  /** The commands with which a connection begins. */
+  readonly login: readonly Args[];
+  /** No client sends anything, but blocked ones stay blocked. */
+  isPaused: boolean;
+  isStopped: boolean;
+}
+
+const actions = ["command", "transaction", "watch", "script", "publish", "subscribe", "select"] as const;
+const openCountMax = 24;
+
+export class Client {
+  readonly #name: string;
+  readonly #audience: Audience;
+  readonly #random: SeededRandom;
+  readonly #nextCall: () => Args;
+  /** Its own mix, in which an action may be missing or repeated. */
+  readonly #actions: readonly (typeof actions)[number][];
+  readonly #burstMax: number;
+  readonly #pauseMsMax: number;
+  /** In percent: how often it waits for its replies, and how often it disconnects while it is blocked. */
+  readonly #patience: number;
+  readonly #leaving: number;
+  /** It sends only commands that may find nothing, one at a time. */
+  readonly #isWorker: boolean;
+  #socket: VirtualClient;
+  #connection: Connection;
+  /** Of the node at the other end. */
+  #process;
+  /** With the number of replies that come before their own, and the first error among those. */
+  #open: { readonly operation: Operation; skippedCount: number; refusal?: ReplyValue | null }[] = [];
+  #subscribed = new Set<string>();
+  #watch: Operation | null = null;
+  #dbIndex = 0;
+
+  constructor(name: string, audience: Audience, random: SeededRandom) {
+    this.#name = name;
+    this.#audience = audience;
+    this.#random = random;
+    this.#nextCall = audience.source.drawer(random);
+    this.#isWorker = chance(random, 25);
+    this.#actions = [
+      "command",
+      ...actions.flatMap((action) => Array.from({ length: pick(random, [0, 0, 1, 3]) }, () => action)),
+    ];
+    this.#burstMax = pick(random, [1, 1, 3, 10]);
+    this.#pauseMsMax = pick(random, [10, 40, 200]);
+    this.#patience = pick(random, [100, 100, 70, 20]);
+    this.#leaving = pick(random, [0, 0, 2]);
+  }
+
+  start(): void {
+    runSteps(this.#audience.world, this.#live());
+  }
+
+  /** Its oldest open operation; null if there is none, or that may block for ever. */
+  get awaited(): Operation | null {
+    const operation = this.#open[0]?.operation ?? null;
+    return operation !== null && timeoutMsOf(operation) !== Infinity ? operation : null;
+  }
+
+  /** A machine that has lost its power closes no connection, so the client finds that out as by a keepalive. */
+  checkConnection(): void {
+    if (this.#process !== this.#processOf(this.#connection.target)) this.leave();
+  }
+
+  leave(): void {
+    if (this.#connection.endedMs < Infinity) return;
+    this.#connection.hasLeft = true;
+    this.#socket.close();
+  }
+
+  *#live(): Steps {
+    const random = this.#random;
+    const audience = this.#audience;
+    while (!audience.isStopped) {
+      this.#connect();
+      while (!audience.isStopped && !this.#socket.isOver) {
+        if (!audience.isPaused) this.#act();
+        do {
+          yield 1 + random.below(this.#pauseMsMax);
+          this.checkConnection();
+          if (!audience.isStopped && this.#isBlocked && chance(random, this.#leaving)) this.leave();
+        } while (!audience.isStopped && this.#mustWait());
+      }
+      yield 20 + random.below(200);
+    }
+  }
+
+  get #isBlocked(): boolean {
+    return this.#open.length > 0 && timeoutMsOf(this.#open[0].operation) !== null;
+  }
+
+  #mustWait(): boolean {
+    const count = this.#open.length;
+    return count > 0 && (this.#isWorker || count > openCountMax || chance(this.#random, this.#patience));
+  }
+
+  #connect(): void {
+    const { connections, login, targets, world } = this.#audience;
+    const target = pick(this.#random, targets());
+    const protocol = this.#actions.includes("subscribe") ? 3 : pick(this.#random, [2, 3]);
+    const name = `${this.#name}.${connections.length}`;
+    this.#connection = { name, target, protocol, operations: [], endedMs: Infinity, hasLeft: false };
+    connections.push(this.#connection);
+    this.#socket = world.connect(target);
+    this.#process = this.#processOf(target);
+    this.#socket.listener = (reply) => (reply === null ? this.#ended() : this.#received(reply));
+    this.#subscribed = new Set();
+    this.#watch = null;
+    this.#dbIndex = 0;
+    for (const args of login) this.#send("local", [args]);
+    if (protocol === 3) this.#send("local", [["HELLO", "3"]]);
+  }
+
+  #processOf(target: string) {
+    return this.#audience.world.machines.find(({ name }) => name === target)?.process;
+  }
+
+  #act(): void {
+    if (this.#isWorker) return this.#sendPop();
+    for (let left = 1 + this.#random.below(this.#burstMax); left > 0; left--)
+      this.#do(pick(this.#random, this.#actions));
+  }
+
+  #sendPop(): void {
+    for (let left = 20; left > 0; left--) {
+      const args = this.#nextCall();
+      if (commandOf(args).findsNothing !== undefined) return void this.#send("command", [args]);
+    }
+  }
+
+  #do(action: (typeof actions)[number]): void {
+    const random = this.#random;
+    const { source } = this.#audience;
+    if (action === "command") this.#send("command", [this.#nextCall()]);
+    else if (action === "publish") this.#send("command", [source.publish(random)]);
+    else if (action === "script") this.#send("command", [this.#script()]);
+    else if (action === "subscribe") this.#toggleSubscription(pick(random, channels));
+    else if (action === "select") this.#select();
+    else if (action === "watch" && this.#watch === null)
+      this.#watch = this.#send("watch", [["WATCH", pick(random, source.keys), pick(random, source.keys)]]);
+    else {
+      const calls = [...this.#innerCalls("no_multi"), ...(chance(random, 15) ? [this.#script()] : [])];
+      if (this.#send("transaction", calls) !== null) this.#watch = null;
+    }
+  }
+
+  #script(): Args {
+    const random = this.#random;
+    return this.#audience.source.script(this.#innerCalls("noscript"), chance(random, 70), chance(random, 5));
+  }
+
+  #innerCalls(excludedFlag: string): Args[] {
+    const random = this.#random;
+    const mayPublish = this.#actions.includes("publish");
+    const calls = [];
+    for (const count = 1 + random.below(4); calls.length < count;) {
+      const args =
+        mayPublish && chance(random, 10) ? this.#audience.source.publish(random) : this.#nextCall();
+      if (!commandOf(args).flags.includes(excludedFlag)) calls.push(args);
+    }
+    return calls;
+  }
+
+  #toggleSubscription(channel: string): void {
+    const wasSubscribed = this.#subscribed.delete(channel);
+    if (!wasSubscribed) this.#subscribed.add(channel);
+    const kind = wasSubscribed ? "unsubscribe" : "subscribe";
+    this.#send(kind, [[kind, channel]]);
+  }
+
+  #select(): void {
+    const dbIndex = pick(this.#random, [0, 0, 1]);
+    this.#send("local", [["SELECT", String(dbIndex)]]);
+    this.#dbIndex = dbIndex;
+  }
+
+  /** Null, without sending anything, if a like write is open. */
+  #send(kind: OperationKind, calls: readonly Args[]): Operation | null {
+    const { openSignatures, world } = this.#audience;
+    const operation: Operation = {
+      kind,
+      calls,
+      dbIndex: this.#dbIndex,
+      connection: this.#connection,
+      watch: kind === "transaction" ? this.#watch : null,
+      sentMs: world.time.nowMs,
+      answeredMs: Infinity,
+      reply: null,
+    };
+    const signatures = signaturesOf(operation);
+    if (this.#socket.isOver || signatures.some((each) => openSignatures.has(each))) return null;
+    for (const signature of signatures) openSignatures.add(signature);
+    const sent = kind === "transaction" ? [["MULTI"], ...calls, ["EXEC"]] : calls;
+    this.#open.push({ operation, skippedCount: sent.length - 1 });
+    for (const args of sent) this.#socket.send(args, null);
+    return operation;
+  }
+
+  #received(reply: ReplyValue): void {
+    const { openSignatures, world } = this.#audience;
+    const connection = this.#connection;
+    const { nowMs } = world.time;
+    const [name, ...texts] = reply.kind === "push" ? reply.items.map(textOf) : [];
+    if (name === "message") {
+      const message = { kind: "message", calls: [texts], dbIndex: 0, connection, watch: null, reply };
+      return void connection.operations.push({ ...message, sentMs: nowMs, answeredMs: nowMs });
+    }
+    const first = this.#open[0];
+    if (first === undefined) throw new Error(`${connection.name} has not asked for ${textOf(reply)}`);
+    if (first.skippedCount-- > 0) return void (first.refusal ??= reply.kind === "error" ? reply : null);
+    const { operation } = this.#open.shift();
+    // EXEC only says that a command was not queued.
+    operation.reply = reply.kind === "error" ? (first.refusal ?? reply) : reply;
+    operation.answeredMs = nowMs;
+    connection.operations.push(operation);
+    const mayRunLater = errorOf(operation)?.startsWith("TIMEOUT") === true;
+    if (!mayRunLater) for (const signature of signaturesOf(operation)) openSignatures.delete(signature);
+    // What follows would run as another user, or in another database or protocol.
+    if (operation.kind === "local" && reply.kind === "error") this.leave();
+  }
+
+  #ended(): void {
+    this.#connection.endedMs = this.#audience.world.time.nowMs;
+    this.#connection.operations.push(...this.#open.splice(0).map(({ operation }) => operation));
+  }
+}

@@ -1,0 +1,155 @@
+// The ways in which a client can tell the cluster from one Redis that never fails. Each is accepted only if the run had its cause at that time.
+// A new row weakens the product, so it needs a reason why no server could do better.
+
+import { isEndless } from "./call-source.ts";
+import { type Connection, errorOf, type Operation } from "./operation.ts";
+
+/**
+ *   server      a node is faulty, or its links are
+ *   loss        the process has died or hangs
+ *   memory      the process, or a node, is short of memory
+ *   migration   a slot is changing its owner
+ */
+export type CauseKind = "server" | "loss" | "memory" | "migration";
+
+export interface Cause {
+  readonly kind: CauseKind;
+  /** The process, if it concerns one. */
+  readonly host: string;
+  readonly fromMs: number;
+  /** Infinity while it lasts. */
+  toMs: number;
+}
+
+/** What a client has seen and the specification does not give. */
+export type Deviation = "error" | "closed connection" | "failed EXEC" | "lost element";
+
+interface Scene {
+  readonly operation: Operation | null;
+  readonly connection: Connection;
+  readonly error: string;
+  readonly isOnGateway: boolean;
+  /** Whether there was such a cause during the deviation, or shortly before. */
+  had(kind: CauseKind, host?: string): boolean;
+  /** Whether the connection's process has been gone so briefly that no node can know it yet, or went afterwards. */
+  readonly isLossUnnoticed: boolean;
+}
+
+interface Row {
+  readonly deviation: Deviation;
+  readonly cause: string;
+  readonly holds: (scene: Scene) => boolean;
+}
+
+const outOfMemory = /^(EXECABORT .*)?OOM /;
+const outage = /^(EXECABORT .*)?(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN) /;
+const stoppedScript = /^(EXECABORT .*)?ERR Script stopped after \d+ steps/;
+
+export const acceptedDeviations: readonly Row[] = [
+  {
+    deviation: "error",
+    cause: "A node, or the client's gateway, is short of memory.",
+    holds: ({ error, had }) => outOfMemory.test(error) && had("memory"),
+  },
+  {
+    deviation: "error",
+    cause: "A script exceeds `script-max-steps`.",
+    holds: ({ error, operation }) => stoppedScript.test(error) && operation.calls.some(isEndless),
+  },
+  {
+    deviation: "error",
+    cause: "The client is connected to a node, and a node or a link has failed.",
+    holds: ({ error, had, isOnGateway }) => outage.test(error) && !isOnGateway && had("server"),
+  },
+  {
+    deviation: "error",
+    cause: "The client's gateway hangs.",
+    holds: ({ connection, error, had }) => outage.test(error) && had("loss", connection.target),
+  },
+  {
+    deviation: "closed connection",
+    cause: "The client's node or gateway dies or hangs.",
+    holds: ({ connection, had }) => had("loss", connection.target),
+  },
+  {
+    deviation: "closed connection",
+    cause: "The client is connected to a node, which cannot learn an outcome or has missed a message.",
+    holds: ({ had, isOnGateway }) => !isOnGateway && had("server"),
+  },
+  {
+    deviation: "closed connection",
+    cause: "The client's node or gateway is short of memory.",
+    holds: ({ connection, had }) => had("memory", connection.target),
+  },
+  {
+    deviation: "failed EXEC",
+    cause: "A slot has begun to migrate since `WATCH`.",
+    holds: ({ had }) => had("migration"),
+  },
+  {
+    deviation: "lost element",
+    cause: "The client, its node or its gateway has gone while the reply was on its way, or just before.",
+    holds: ({ isLossUnnoticed }) => isLossUnnoticed,
+  },
+];
+
+/** Whether it is an error that the specification never gives. */
+export function isDeviating(error: string | null): boolean {
+  return error !== null && [outOfMemory, outage, stoppedScript].some((pattern) => pattern.test(error));
+}
+
+/** Such a write may take effect at any later time. */
+export function hasUnknownOutcome(operation: Operation): boolean {
+  return operation.reply === null || errorOf(operation)?.startsWith("TIMEOUT") === true;
+}
+
+export interface CauseTimes {
+  /** How long a fault may still have effects after it has ended. */
+  readonly aftermathMs: number;
+  /** How long nodes take to notice that a process is gone. */
+  readonly noticeMs: number;
+}
+
+/** What has happened in a run. */
+export class Causes {
+  /** How often each deviation was accepted. */
+  readonly accepted: Record<string, number> = {};
+  readonly #all: Cause[] = [];
+  readonly #times: CauseTimes;
+
+  constructor(times: CauseTimes) {
+    this.#times = times;
+  }
+
+  begin(kind: CauseKind, host: string, nowMs: number): Cause {
+    const cause = { kind, host, fromMs: nowMs, toMs: Infinity };
+    this.#all.push(cause);
+    return cause;
+  }
+
+  /** Whether a row accepts a deviation of the connection within `[fromMs, toMs]`. */
+  explain(deviation: Deviation, of: Operation | Connection, [fromMs, toMs]: readonly number[]): boolean {
+    const operation = "connection" in of ? of : null;
+    const connection = operation?.connection ?? of;
+    const { aftermathMs, noticeMs } = this.#times;
+    const isOf = (cause, kind, host) => cause.kind === kind && (host ?? cause.host) === cause.host;
+    const losses = this.#all.filter(
+      (cause) => isOf(cause, "loss", connection.target) && cause.toMs >= fromMs,
+    );
+    const goneMs = Math.min(connection.endedMs, ...losses.map((cause) => cause.fromMs));
+    const scene: Scene = {
+      operation,
+      connection,
+      error: (operation && errorOf(operation)) ?? "",
+      isOnGateway: connection.target.startsWith("g"),
+      had: (kind, host) =>
+        this.#all.some(
+          (cause) => isOf(cause, kind, host) && cause.fromMs <= toMs && cause.toMs + aftermathMs >= fromMs,
+        ),
+      isLossUnnoticed: fromMs <= goneMs + noticeMs,
+    };
+    const row = acceptedDeviations.find((each) => each.deviation === deviation && each.holds(scene));
+    if (row !== undefined) this.accepted[deviation] = (this.accepted[deviation] ?? 0) + 1;
+    return row !== undefined;
+  }
+}

@@ -1,0 +1,210 @@
+// One history with all features. A seed draws the cluster, its resources and its faults independently, and leaves many out. The clients speak
+// the whole language (client.ts), and every reply is judged by one specification (checker.ts).
+
+import { keySlot } from "../../../src/base/key-slot.ts";
+import { SeededRandom } from "../../../src/base/random.ts";
+import { chance, pick } from "../../differential/generator/values.ts";
+import { GatewayWorld } from "../gateways/gateway-world.ts";
+import { describeFailure, type HistoryOptions, resultWithout, type SeedResult } from "../history.ts";
+import { randomStream } from "../random-stream.ts";
+import { MoveMaker } from "../shards/move-maker.ts";
+import { drawSwarm, type Swarm } from "../swarm.ts";
+import { CallSource } from "./call-source.ts";
+import { Checker } from "./checker.ts";
+import { type Audience, Client } from "./client.ts";
+import { Causes, hasUnknownOutcome } from "./deviations.ts";
+import { CommitTimes, executionsOf, recordingPipelines } from "./executions.ts";
+import { Faults } from "./faults.ts";
+import { writesOf } from "./write-order.ts";
+import { describeOperation } from "./operation.ts";
+
+/** The length of a history is a multiple of the election timeout, and its cost grows with that. */
+const electionTimeoutMsMax = 400;
+const electionTimeoutsOfFaults = 8;
+/** Long enough for several elections on a network that loses packets. */
+const patientSettings = { "leader-wait-timeout": "15000", "proxy-response-timeout": "15000" };
+const restLimitMs = 60_000;
+
+export function runAllFeaturesSeed(seed: number, { traceLinesMax = 0 }: HistoryOptions = {}): SeedResult {
+  return new History(seed, traceLinesMax).run();
+}
+
+class History {
+  readonly #seed: number;
+  readonly #random: SeededRandom;
+  readonly #swarm: Swarm;
+  readonly #world: GatewayWorld;
+  readonly #commitTimes: CommitTimes;
+  readonly #causes: Causes;
+  readonly #audience: Audience;
+  readonly #mover: MoveMaker;
+  readonly #slots: readonly number[];
+  readonly #gatewayCount: number;
+  /** Clients connect to nodes too. */
+  readonly #usesNodes: boolean;
+  readonly #counts: Record<string, number> = {};
+
+  constructor(seed: number, traceLinesMax: number) {
+    const random = randomStream(seed, "all-features");
+    this.#seed = seed;
+    this.#random = random;
+    do this.#swarm = drawSwarm(random.uint32());
+    while (this.#swarm.electionTimeoutMs > electionTimeoutMsMax);
+    const { connectionTimeoutMs, electionTimeoutMs, responseTimeoutMs } = this.#swarm;
+    const shards = pick(random, [1, 1, 1, 2, 2, 3]);
+    const modes = [{ "follower-mode": "standalone" }, { standalone: "yes" }];
+    const settings = {
+      ...this.#swarm.settings,
+      ...patientSettings,
+      ...pick(random, shards === 1 ? [...modes, { "follower-proxy": "yes" }] : modes),
+      "script-max-steps": "10000000",
+    };
+    const hasWitness = chance(random, 20);
+    this.#gatewayCount = pick(random, [0, 1, 2, 2]);
+    this.#usesNodes = this.#gatewayCount === 0 || chance(random, 40);
+    this.#world = new GatewayWorld({ seed, shards, hasWitness, settings, traceLinesMax });
+    const { whole } = this.#world;
+    whole.trace.line("", JSON.stringify({ shards, hasWitness, gateways: this.#gatewayCount, ...settings }));
+    // It knows no transactions, and the specification judges more.
+    whole.network.clientTap = null;
+    this.#commitTimes = new CommitTimes(whole);
+    const noticeMs = 3 * responseTimeoutMs + 3 * electionTimeoutMs + connectionTimeoutMs;
+    this.#causes = new Causes({ aftermathMs: noticeMs, noticeMs });
+    const source = new CallSource(random, shards > 1);
+    this.#slots = [...new Set(source.keys.map((key) => keySlot(key)))];
+    this.#mover = new MoveMaker(this.#world.shards, this.#newRandom(), this.#slots);
+    this.#audience = {
+      world: whole,
+      source,
+      connections: [],
+      openSignatures: new Set(),
+      targets: () => this.#targets(),
+      login: [],
+      isPaused: false,
+      isStopped: false,
+    };
+  }
+
+  run(): SeedResult {
+    let failure: string | null = null;
+    try {
+      const pipelines = new Map();
+      let endMs = 0;
+      recordingPipelines(pipelines, () => {
+        this.#setUp();
+        endMs = this.#live();
+      });
+      this.#check(pipelines, endMs);
+    } catch (error) {
+      failure = describeFailure(error);
+    }
+    const { time, trace, invariants, machines } = this.#world.whole;
+    const sent = this.#audience.connections.flatMap(({ operations }) => operations);
+    const unknown = sent.filter(hasUnknownOutcome).length;
+    return {
+      ...resultWithout(this.#seed, failure),
+      hash: trace.hash,
+      lines: trace.lines,
+      virtualMs: time.nowMs,
+      events: time.eventCount,
+      machines: machines.length,
+      elections: invariants.elections,
+      snapshots: invariants.snapshots,
+      workload: { sent: sent.length, acknowledged: sent.length - unknown, unknown, undecided: 0 },
+      faults: { ...this.#counts, ...this.#causes.accepted, migration: this.#mover.begun },
+    };
+  }
+
+  #setUp(): void {
+    const random = this.#random;
+    const { whole, shards } = this.#world.form();
+    for (const [at, shard] of shards.entries()) {
+      const slots = this.#slots.filter((_, place) => place % shards.length === at);
+      if (at === 0 || slots.length === 0) continue;
+      this.#mover.move(shards[0], shard, slots);
+      whole.runUntil(
+        "the slots are spread",
+        () => this.#mover.isIdle && this.#mover.ownerOf(slots[0]) === shard,
+      );
+    }
+    // All nodes know the owners and the levels of all shards then.
+    if (shards.length > 1) this.#world.migrate("last", shards.length - 1);
+    for (let left = this.#gatewayCount; left > 0; left--)
+      this.#world.addGateway({ seeds: pick(random, shards).machines, settings: patientSettings });
+    whole.network.character = this.#swarm.network;
+    for (const machine of whole.machines) machine.diskSpeed = this.#swarm.diskSpeed;
+  }
+
+  #targets(): string[] {
+    const { gateways, whole } = this.#world;
+    const nodes = this.#usesNodes ? whole.machines.filter(({ isWitness }) => !isWitness) : [];
+    return [...gateways, ...nodes].map(({ name }) => name);
+  }
+
+  /** Returns when the last clients have left. */
+  #live(): number {
+    const { shards, whole } = this.#world;
+    const random = this.#random;
+    const clients = Array.from(
+      { length: 2 + random.below(6) },
+      (_, at) => new Client(`client ${at + 1}`, this.#audience, this.#newRandom()),
+    );
+    const { electionTimeoutMs } = this.#swarm;
+    const faults = new Faults({
+      world: this.#world,
+      audience: this.#audience,
+      causes: this.#causes,
+      mover: this.#mover,
+      slots: this.#slots,
+      random: this.#newRandom(),
+      electionTimeoutMs,
+      counts: this.#counts,
+    });
+    for (const client of clients) client.start();
+    faults.strikeFor(electionTimeoutsOfFaults * electionTimeoutMs);
+    this.#audience.isStopped = true;
+    const isAtRest = () => whole.isAtRest && (shards.length === 1 || this.#mover.isIdle);
+    const limitMs = whole.time.nowMs + restLimitMs;
+    // Blocked commands that can be served are served now.
+    for (
+      let revision = -1;
+      revision !== (revision = this.#revision) || clients.some(({ awaited }) => awaited !== null);
+    ) {
+      for (const client of clients) client.checkConnection();
+      const open = clients.flatMap(({ awaited }) => awaited ?? []).map(describeOperation);
+      if (whole.time.nowMs > limitMs)
+        throw new Error(["no reply after the faults", ...open, whole.describe()].join("\n  "));
+      whole.run(3 * electionTimeoutMs);
+    }
+    whole.runUntil("all servers are at rest", isAtRest, restLimitMs);
+    const endMs = whole.time.nowMs;
+    for (const client of clients) client.leave();
+    whole.runUntil(
+      "no server holds anything for a client",
+      () => this.#world.leftovers().length === 0 && isAtRest(),
+      restLimitMs,
+    );
+    whole.invariants.checkAtRest();
+    return endMs;
+  }
+
+  get #revision(): number {
+    return this.#keyspaces.reduce((sum, { revision }) => sum + revision, 0);
+  }
+
+  get #keyspaces() {
+    return [...this.#world.whole.invariants.committedStates.values()].map(({ keyspace }) => keyspace);
+  }
+
+  #check(pipelines, endMs: number): void {
+    const causes = this.#causes;
+    const { connections } = this.#audience;
+    const writes = writesOf(executionsOf(this.#world.whole, this.#commitTimes, pipelines), connections);
+    this.#counts["writes"] = writes.length;
+    new Checker({ connections, writes, causes, keyspaces: this.#keyspaces, endMs }).check();
+  }
+
+  #newRandom(): SeededRandom {
+    return new SeededRandom(this.#random.uint32());
+  }
+}

@@ -1,0 +1,99 @@
+// What a client has sent and received. An operation is a command, a transaction or a script; a message is recorded like a reply.
+
+import { allCommands } from "../../../src/commands/all-commands.ts";
+import { goesThroughLog } from "../../../src/engine/command.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
+import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
+import { textOf } from "../world/virtual-client.ts";
+import { keysOf } from "../../../src/engine/keys-of.ts";
+
+export const commands = new CommandTable(allCommands);
+
+export type Args = readonly string[];
+
+/** `local` is a command about the connection, which replies OK. */
+export type OperationKind =
+  "command" | "transaction" | "watch" | "local" | "subscribe" | "unsubscribe" | "message";
+
+export interface Operation {
+  readonly kind: OperationKind;
+  /** One, unless it is a transaction. For a message: its channel and text. */
+  readonly calls: readonly Args[];
+  readonly dbIndex: number;
+  readonly connection: Connection;
+  /** The WATCH before a transaction. */
+  readonly watch: Operation | null;
+  readonly sentMs: number;
+  /** Infinity while it is open. */
+  answeredMs: number;
+  /** Null if the connection has ended first. */
+  reply: ReplyValue | null;
+}
+
+export interface Connection {
+  readonly name: string;
+  /** The node or gateway. */
+  readonly target: string;
+  readonly protocol: 2 | 3;
+  /** In the order of their replies, and then those without one. */
+  readonly operations: Operation[];
+  /** Infinity while it is open. */
+  endedMs: number;
+  /** The client has ended it. */
+  hasLeft: boolean;
+}
+
+/** A coordinator shortens longer arguments where it names the commands of a transaction. */
+const signedBytesMax = 256;
+
+/** The data command of a call; null for any other, and for one with a wrong number of arguments. */
+export function commandOf(args: Args) {
+  const found = commands.lookup(args);
+  return found.kind === "command" && found.command.scope === "data" ? found.command : null;
+}
+
+/**
+ * What a write has in common with each form in which it may be logged; null for a read. Clients never have two open writes with the
+ * same signature, so it tells whose write a logged one is.
+ */
+export function signatureOf(given: Args, dbIndex: number): string | null {
+  const command = commandOf(given);
+  if (command === null || !goesThroughLog(command)) return null;
+  const args = command.beforeLogging?.(given) ?? given;
+  if (command.split !== undefined && command.group !== "pubsub") return command.name;
+  // A pop from several shards is logged without the keys behind the first one that exists.
+  if (command.pop !== undefined)
+    return JSON.stringify([dbIndex, command.name, args[keysOf(command, args)[0]]]);
+  const timeoutAt = command.waits?.(args) === true ? command.timeoutOf?.(args).at : -1;
+  const texts = args.map((arg, at) => (at === timeoutAt ? "" : arg.slice(0, signedBytesMax).toLowerCase()));
+  return JSON.stringify([command.group === "pubsub" ? 0 : dbIndex, ...texts]);
+}
+
+export function signaturesOf({ calls, dbIndex }: Pick<Operation, "calls" | "dbIndex">): string[] {
+  return calls.flatMap((args) => signatureOf(args, dbIndex) ?? []);
+}
+
+/** How long a blocking command waits at most; null for any other operation. */
+export function timeoutMsOf({ calls, kind }: Pick<Operation, "calls" | "kind">): number | null {
+  const command = kind === "command" ? commandOf(calls[0]) : null;
+  if (command?.waits?.(calls[0]) !== true) return null;
+  const { at, unitMs } = command.timeoutOf(calls[0]);
+  return Number(calls[0][at]) * unitMs || Infinity;
+}
+
+/** The text of its error reply; null if it has another reply, or none. */
+export function errorOf({ reply }: Operation): string | null {
+  return reply?.kind === "error" ? reply.text : null;
+}
+
+export function describeOperation(operation: Operation): string {
+  const { answeredMs, calls, connection, dbIndex, kind, reply, sentMs } = operation;
+  const shown = (args) => (args[0] === "EVAL" ? args.with(1, "(script)") : args);
+  const sent = calls.map((args) => brief(shown(args).map((arg) => brief(JSON.stringify(arg), 24)).join(" "), 400)).join("; ");
+  const outcome = reply === null ? "no reply" : `${brief(textOf(reply), 300)} at ${answeredMs.toFixed(1)}`;
+  return `${connection.name} on ${connection.target}, db ${dbIndex}, ${kind} at ${sentMs.toFixed(1)}: ${sent} -> ${outcome}`;
+}
+
+export function brief(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text;
+}

@@ -1,0 +1,137 @@
+// The specification: one engine without limits, network or shards. The differential tests tie it to Redis.
+
+import { nobody } from "../../../src/engine/call.ts";
+import { goesThroughLog } from "../../../src/engine/command.ts";
+import { noEvents } from "../../../src/engine/execution-events.ts";
+import { Execution } from "../../../src/engine/execution.ts";
+import { transactionArgs } from "../../../src/engine/transactions/codec.ts";
+import { tokenOf } from "../../../src/engine/transactions/watch-tokens.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
+import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
+import { contentOf } from "../../support/value-content.ts";
+import { type Args, commandOf, commands, type Operation } from "./operation.ts";
+import { textOf } from "../world/virtual-client.ts";
+
+const caller = { ...nobody, mayRunLong: true };
+
+export type Watched = Parameters<typeof transactionArgs>[0];
+
+export class Specification {
+  readonly keyspace = new Keyspace(databaseCount);
+  /** The messages of the last write, each as its channel and its text. */
+  published: Args[] = [];
+  readonly #execution: Execution;
+  readonly #reply = new ReplyBuffer();
+  #index = 0;
+
+  constructor() {
+    const published = (channel, text) => (this.published.push([channel, text]), 0);
+    this.#execution = new Execution(this.keyspace, commands, { ...noEvents, published });
+  }
+
+  /** The clocks of several shards differ, so this one may go back. */
+  setClock(clockMs: number): void {
+    this.published = [];
+    this.keyspace.setClockBack(Math.min(clockMs, this.keyspace.clockMs));
+    this.#execution.beginEntry(++this.#index, clockMs, 1);
+  }
+
+  /** A blocking command times out at once. */
+  run(operation: Operation, watched: Watched): ReplyValue {
+    const { calls, connection, dbIndex, kind } = operation;
+    const inner = calls.map((args) => ({ args, dbIndex }));
+    const isWrite = calls.some((args) => goesThroughLog(commandOf(args)));
+    const args = kind === "transaction" ? transactionArgs(watched, inner, isWrite) : calls[0];
+    return this.call(args, dbIndex, connection.protocol);
+  }
+
+  call(args: Args, dbIndex: number, protocol: 2 | 3 = 2): ReplyValue {
+    const call = { command: commandOf(args), args, dbIndex, caller: { ...caller, speaksResp3: protocol === 3 } };
+    const reply = this.#reply;
+    reply.protocol = protocol;
+    const waiterId = goesThroughLog(call.command)
+      ? this.#execution.run(call, reply)
+      : this.#execution.read(call, reply, { nowMs: this.keyspace.clockMs });
+    if (waiterId !== 0) {
+      this.#execution.end(waiterId, null);
+      reply.nilArray();
+    }
+    const parser = new ReplyParser();
+    parser.push(Uint8Array.from(reply.takeAll()));
+    return parser.next();
+  }
+
+  /** Null if the operation would have this reply now, and no effect; otherwise what it would do. */
+  differenceTo(reply: ReplyValue, operation: Operation, watched: Watched): string | null {
+    const { keyspace } = this;
+    const { revision } = keyspace;
+    const savepoint = operation.calls.some((args) => goesThroughLog(commandOf(args)))
+      ? keyspace.beginSavepoint()
+      : null;
+    const expected = this.run(operation, watched);
+    const isSame = isSameReply(operation, expected, reply);
+    const after = isSame && keyspace.revision !== revision ? dataOf([keyspace]) : null;
+    savepoint?.rollBack();
+    if (!isSame) return textOf(expected);
+    return savepoint?.lastDeferred == null && (after === null || Bun.deepEquals(after, dataOf([keyspace])))
+      ? null
+      : "a change";
+  }
+
+  watch({ calls, dbIndex }: Operation): Watched {
+    return calls[0]
+      .slice(1)
+      .map((key) => ({ dbIndex, key, token: tokenOf(this.keyspace, { dbIndex, key }) }));
+  }
+}
+
+/** Whether a client could tell the two replies to `operation` apart by more than an order that Redis leaves open. */
+export function isSameReply(operation: Operation, one: ReplyValue, other: ReplyValue): boolean {
+  return Bun.deepEquals(comparable(operation, one), comparable(operation, other));
+}
+
+function comparable({ calls, kind }: Operation, reply: ReplyValue) {
+  return kind === "transaction" ? comparableAll(calls, reply) : comparableOne(calls[0], reply);
+}
+
+function comparableAll(calls: readonly Args[], reply: ReplyValue) {
+  return reply.kind === "array" ? reply.items.map((item, at) => comparableOne(calls[at], item)) : reply;
+}
+
+function comparableOne(args: Args | undefined, reply: ReplyValue) {
+  if (args === undefined || reply.kind === "error") return reply;
+  if (args[0] === "EVAL") return comparableAll(callsOfScript(args), reply);
+  // The specification has no subscribers.
+  if (args[0] === "PUBLISH") return reply.kind;
+  const isUnordered = commandOf(args).tips?.includes("nondeterministic_output_order") === true;
+  const items = reply.items ?? reply.entries;
+  return isUnordered && items !== undefined ? items.map((item) => Bun.inspect(item)).toSorted() : reply;
+}
+
+function callsOfScript(args: Args): Args[] {
+  const calls = [];
+  for (let at = 3 + Number(args[2]); at < args.length - 1; at += 1 + Number(args[at]))
+    calls.push(args.slice(at + 1, at + 1 + Number(args[at])));
+  return calls;
+}
+
+/** The keys of all `keyspaces` that have not expired. A consumer's seen-time is left out, because the leader may not have logged it yet. */
+export function dataOf(keyspaces: readonly Keyspace[]): Map<string, unknown> {
+  const data = new Map();
+  for (const { databases } of keyspaces)
+    for (const database of databases)
+      for (const { key } of database.listing.storedEntries()) {
+        const entry = database.peek(key, true);
+        if (entry === undefined) continue;
+        const content = contentOf(entry.value);
+        const isStream = content[0] === "stream";
+        const parts = isStream
+          ? content.map((part) => (part[0] === "consumer" ? part.slice(0, 2) : part))
+          : content;
+        const name = `${JSON.stringify(key)} of database ${database.index}`;
+        data.set(data.has(name) ? `a second ${name}` : name, [entry.expireAtMs, parts]);
+      }
+  return data;
+}

@@ -1,0 +1,79 @@
+// Finds the client's operation for each execution of a run, and checks that each took effect at most once, and between its request and its reply.
+
+import { hasUnknownOutcome, isDeviating } from "./deviations.ts";
+import type { Execution } from "./executions.ts";
+import {
+  type Args,
+  commandOf,
+  type Connection,
+  describeOperation,
+  errorOf,
+  type Operation,
+  signatureOf,
+  signaturesOf,
+} from "./operation.ts";
+
+/** One step of the specification. */
+export interface Write {
+  readonly execution: Execution;
+  /** Null unless a client has sent it. */
+  readonly operation: Operation | null;
+  /** For a command that may find nothing, and so may be executed several times: its arguments in this execution. Otherwise null. */
+  readonly attempt: Args | null;
+  /** The client has got the reply of this execution. */
+  isHeard: boolean;
+}
+
+/** Throws if the executions do not fit what the clients have seen. */
+export function writesOf(executions: readonly Execution[], connections: readonly Connection[]): Write[] {
+  const all = connections
+    .flatMap(({ operations }) => operations)
+    .toSorted((one, other) => one.sentMs - other.sentMs);
+  const bySignature = new Map<string, Operation[]>();
+  for (const operation of all)
+    for (const signature of signaturesOf(operation))
+      bySignature.getOrInsertComputed(signature, () => []).push(operation);
+  const writes: Write[] = [];
+  const lastWrites = new Map<Operation, Write>();
+  for (const execution of executions) {
+    const { atMs, calls, kind } = execution;
+    if (kind !== "write") writes.push({ execution, operation: null, attempt: null, isHeard: false });
+    const sent = new Map<Operation, Args>();
+    for (const { args, dbIndex } of kind === "write" ? calls : [])
+      sent.set(
+        bySignature.get(signatureOf(args, dbIndex))?.findLast(({ sentMs }) => sentMs < atMs),
+        args,
+      );
+    for (const [operation, args] of sent) {
+      if (operation === undefined || !isOutcomeOf(execution, operation)) continue;
+      const attempt =
+        operation.kind === "command" && commandOf(operation.calls[0]).findsNothing !== undefined
+          ? args
+          : null;
+      if (lastWrites.has(operation) && attempt === null)
+        throw new Error(
+          `executed at ${lastWrites.get(operation).execution.atMs} and ${atMs}: ${describeOperation(operation)}`,
+        );
+      writes.push({ execution, operation, attempt, isHeard: false });
+      lastWrites.set(operation, writes.at(-1));
+    }
+  }
+  for (const [operation, write] of lastWrites) {
+    const isRefused = isDeviating(errorOf(operation));
+    if (
+      hasUnknownOutcome(operation) ||
+      (write.attempt !== null && (isRefused || operation.reply.kind === "nil"))
+    )
+      continue;
+    const what = `took effect at ${write.execution.atMs}: ${describeOperation(operation)}`;
+    if (isRefused) throw new Error(`refused, but ${what}`);
+    if (write.execution.atMs > operation.answeredMs) throw new Error(`answered before it ${what}`);
+    write.isHeard = true;
+  }
+  return writes;
+}
+
+/** An error in the log may be a refusal after which the operation was sent again. Only a script's own error can follow an effect. */
+function isOutcomeOf({ error }: Execution, operation: Operation): boolean {
+  return error === null || (error === errorOf(operation) && !isDeviating(error));
+}

@@ -36,7 +36,7 @@ export interface ClusterLinksOptions {
   readonly knownMembers?: KnownMembers | undefined;
   /** A member has sent its first view on the link. */
   readonly opened: (link: number) => void;
-  /** The leader of that shard has sent a new view. */
+  /** The leader of that shard has sent a view. Its state is the watch's, unless another link has brought a later one. */
   readonly viewed: (watch: ShardWatch, view: MemberView) => void;
   /** Links or leaders may have changed. */
   readonly changed: () => void;
@@ -206,15 +206,15 @@ export class ClusterLinks implements ChosenLinks {
     const watch = this.#watchOfLink.get(link);
     if (watch?.has(link) !== true || this.#verdict.kind === "start over") return;
     const isFirst = !watch.hasView(link);
-    const isNewest = watch.take(link, view) && this.watches.has(watch.id);
+    const isOfLeader = watch.take(link, view) && this.watches.has(watch.id);
     if (isFirst) opened(link);
-    if (isNewest) this.#followShards(view);
+    if (isOfLeader) this.#followShards(watch);
     this.update();
-    if (isNewest) viewed(watch, view);
+    if (isOfLeader) viewed(watch, view);
     changed();
   }
 
-  #followShards({ state }: MemberView): void {
+  #followShards({ state }: ShardWatch): void {
     for (const id of state?.sharding?.gone ?? []) {
       this.#gone.add(id);
       this.watches.delete(id);

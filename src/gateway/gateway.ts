@@ -236,14 +236,14 @@ export class Gateway implements Forwarder {
     const { home, watches } = this.links;
     this.#map.follow(home!, [...watches.values()]);
     if (watch !== home) return this.logins.followOtherShard(view.users ?? []);
-    config.follow(new Map(view.state!.options));
+    config.follow(new Map(watch.state!.options));
     config.set([
       "election-timeout",
       String(view.electionTimeoutMs),
       "response-timeout",
       String(view.responseTimeoutMs),
     ]);
-    this.logins.follow(view.users ?? []);
+    this.logins.follow(view);
   }
 
   // ── Requests ────────────────────────────────────────────────────────────────────────────────────────────────────

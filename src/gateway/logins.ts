@@ -9,8 +9,9 @@ import type { Login } from "../engine/ports/client-port.ts";
 import { textsIn } from "../engine/slots/encoded-replies.ts";
 import type { Confirm } from "../forwarding/confirmation.ts";
 import { Definitions } from "../keyspace/definitions.ts";
+import type { LogIndex } from "../raft/types.ts";
 import type { ClusterLinks } from "./cluster-links.ts";
-import type { UserView } from "./protocol.ts";
+import type { MemberView, UserView } from "./protocol.ts";
 
 export interface LoginsOptions {
   readonly clock: Clock;
@@ -38,8 +39,10 @@ export class Logins {
   /** The users whose tickets are stale, and whether each had no client at the last check. */
   readonly #stale = new Map<string, boolean>();
   #checkAtMs = 0;
-  /** The users of the newest view, which a login's reply follows. */
-  #views: readonly UserView[] = [];
+  /** The view that has arrived last, which a login's reply follows. */
+  #view: MemberView | null = null;
+  /** By user, the index of the view from which the gateway has it. */
+  readonly #indexes = new Map<string, LogIndex>();
   /** Set while the command that has presented it runs. */
   #verified: Attempt | null = null;
 
@@ -59,21 +62,21 @@ export class Logins {
   #ask(attempt: Attempt, done: (error: string | null) => void, confirm?: Confirm): void {
     const { config, links } = this.#options;
     const args = ["login", attempt.user, attempt.password, this.#tickets.get(attempt.user) ?? ""];
-    let views = this.#views;
+    let view = this.#view;
     let askedLink = 0;
     const link = (): number => (askedLink = links.homeLink());
-    const arrived = (): void => void (views = this.#views);
+    const arrived = (): void => void (view = this.#view);
     links.requests.askLeader(
       { link, args, waitMs: config.get("leader-wait-timeout"), confirm, arrived },
       ({ kind, reply }) => {
         if (kind !== "done") return done(this.#options.waitRefusal());
         // A view has passed the reply while that waited for its confirmation, so the user may be another one by now.
         // And the views of a former home are ignored, so the gateway may not know the user.
-        if (views !== this.#views || askedLink !== links.homeLink()) return this.#ask(attempt, done);
+        if (view !== this.#view || askedLink !== links.homeLink()) return this.#ask(attempt, done);
         const [ticket] = textsIn(reply);
         if (ticket !== undefined && this.#tickets.get(attempt.user) !== ticket) {
           this.#present(attempt.user, ticket);
-          this.follow(this.#views);
+          if (view !== null) this.follow(view);
         }
         if (ticket !== undefined) this.#stale.delete(attempt.user);
         this.#verified = ticket === undefined ? null : attempt;
@@ -89,16 +92,23 @@ export class Logins {
       this.#options.links.requests.tell(link, ["ticket", name, ticket]);
   }
 
-  /** Takes the users in a view of the home's leader. */
-  follow(views: readonly UserView[]): void {
+  /**
+   * Takes the users in a view of the home's leader. A link tells each change only once, so a view counts even if a later one has arrived
+   * on another link, except for the users that the later view has named.
+   */
+  follow(view: MemberView): void {
     const revoked: string[] = [];
-    this.#views = views;
-    for (const { isStale = false, name, presented, text, ticket } of views) {
+    const { index } = view.state!;
+    if (view.shardId !== this.#view?.shardId) this.#indexes.clear();
+    this.#view = view;
+    for (const { isStale = false, name, presented, text, ticket } of view.users ?? []) {
+      if (index < (this.#indexes.get(name) ?? 0)) continue;
       const held = this.#tickets.get(name);
       // A view says nothing of a ticket that the link had not got yet. That of an open `default` needs no login.
       const isAboutHeld = presented === (held ?? "") || ticket === held;
       const isOffered = name === defaultUserName && (held === undefined || (ticket !== "" && !isStale));
       if (!isAboutHeld && !isOffered) continue;
+      if (text !== "") this.#indexes.set(name, index);
       if (ticket === "" && this.#drop(name)) revoked.push(name);
       if (ticket !== "" && ticket !== held && (held !== undefined || !isStale)) this.#present(name, ticket);
       if (isStale && held !== undefined) this.#stale.set(name, this.#stale.get(name) ?? false);
@@ -144,6 +154,7 @@ export class Logins {
 
   /** False if the gateway has no ticket of that user. */
   #drop(name: string): boolean {
+    if (name !== defaultUserName) this.#indexes.delete(name);
     if (!this.#tickets.delete(name)) return false;
     this.#stale.delete(name);
     this.#tellAll(["logout", name]);

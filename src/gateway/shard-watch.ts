@@ -148,17 +148,15 @@ export class ShardWatch {
     return (this.#routes.get(link)?.view ?? null) !== null;
   }
 
-  /** Returns whether the view is the newest of a leader. `update` is to follow. */
+  /** Returns whether the view is of the newest leader. Another link may have brought a later one already. `update` is to follow. */
   take(link: number, view: MemberView): boolean {
     const route = this.#routes.get(link);
     if (route === undefined) return false;
     route.view = view;
     if (view.state === undefined) this.hearOf(view);
     else route.servedTerm = view.term;
-    const isOlder =
-      view.term < this.#stateTerm ||
-      (view.term === this.#stateTerm && (view.state?.index ?? 0) < (this.state?.index ?? 0));
-    if (view.state === undefined || isOlder) return false;
+    if (view.state === undefined || view.term < this.#stateTerm) return false;
+    if (view.term === this.#stateTerm && view.state.index < (this.state?.index ?? 0)) return true;
     this.state = view.state;
     this.advance(link, { term: view.term, index: view.state.index, crc: view.state.crc ?? -1 });
     this.#stateTerm = view.term;

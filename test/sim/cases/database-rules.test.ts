@@ -42,8 +42,11 @@ function prepared(shards: number): GatewayWorld {
   // A gateway of 0.17 ignores the rules that it does not know.
   const { logins } = world.addGateway({ featureLevel: 17 }).serving.gateway;
   const follow = logins.follow.bind(logins);
-  logins.follow = (views) =>
-    follow(views.map((view) => ({ ...view, text: view.text.replace(/ (db=[\d,]+|resetdbs)/g, "") })));
+  logins.follow = (view) =>
+    follow({
+      ...view,
+      users: view.users.map((user) => ({ ...user, text: user.text.replace(/ (db=[\d,]+|resetdbs)/g, "") })),
+    });
   expect(
     world
       .talk({ name: "an1" })

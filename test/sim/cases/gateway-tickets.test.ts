@@ -178,7 +178,7 @@ test("a login and a deletion send only that user, and nothing is kept of it", ()
   const { logins } = machine.serving.gateway;
   const follow = logins.follow.bind(logins);
   const sent = [];
-  logins.follow = (views) => follow((sent.push(...views.map(({ name }) => name)), views));
+  logins.follow = (view) => follow((sent.push(...view.users.map(({ name }) => name)), view));
   const namesAfter = (work) => {
     sent.length = 0;
     work();
@@ -194,4 +194,32 @@ test("a login and a deletion send only that user, and nothing is kept of it", ()
   expect(namesAfter(() => admin("ACL DELUSER u1 u2"))).toEqual(["u1", "u2"]);
   world.shards[0].leader.kill();
   expect(namesAfter(() => whole.run(3000))).toEqual(["default", "u3"]);
+});
+
+test("a deletion on a relayed link counts although a later view has passed it on the direct link", () => {
+  const { admin, machine, whole, world } = cluster({
+    settings: { ...nodeLogin, "response-timeout": "3000" },
+  });
+  const { leader, machines } = world.shards[0];
+  const { home } = machine.serving.gateway.links;
+  const subscriber = world.talk(machine, "HELLO 3 AUTH app old");
+  subscriber.subscribe("news");
+  // This user may have the channel too, so the leader sends its messages in any case.
+  world.talk(machine, "AUTH boss boss");
+  const healDirect = world.cut(machine, [leader]);
+  whole.runUntil("a follower relays", () => home.leader?.isRelayed === true, 30_000);
+  whole.run(100);
+  const followers = machines.filter((each) => each !== leader);
+  const healRelays = followers.map(({ name }) => whole.network.cut(name, machine.name));
+  const { index } = home.state;
+  admin("ACL DELUSER app");
+  admin("PUBLISH news secret");
+  admin("CONFIG SET maxmemory-policy allkeys-lru");
+  healDirect();
+  while (home.state.index === index) whole.run(1 / 16);
+  // The leader does not get the tickets on the direct link, so it says nothing of their users there.
+  whole.network.cut(machine.name, leader.name);
+  for (const heal of healRelays) heal();
+  whole.run(500);
+  expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([[], ["lost"]]);
 });

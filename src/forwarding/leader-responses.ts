@@ -127,6 +127,7 @@ export class LeaderResponses {
       waiting.ending = "timeout";
     }
     waiting.isDeferred = isDeferred;
+    waiting.leaderlessSinceMs = Infinity;
     if (call.waiterId < 0) return;
     waiting.waiterId = call.waiterId;
     const answered = (encoded: Uint8Array): void => {

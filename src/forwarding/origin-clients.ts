@@ -35,6 +35,8 @@ export class Outstanding {
   /** When its wait ends, on the monotonic clock, and how: by its timeout, or by CLIENT UNBLOCK. They count only while it is blocked. */
   waitsUntilMs = 0.5;
   ending: "timeout" | "error" = "timeout";
+  /** Since when no leader can tell what became of it. It counts only while it is blocked, too. */
+  leaderlessSinceMs = Infinity;
   /** For a read whose reply counts only with this. */
   confirmation: Confirmation | null = null;
   /** The leader has not logged this read, and waits to hear that its reply has arrived. */

@@ -299,8 +299,9 @@ export class ProxyOrigin {
         this.outcomes.hasOpenWrite(client)
       ) {
         restartTimeouts(client, nowMs);
-        this.#endLostPop(client, nowMs);
+        this.#endLostPop(client, nowMs, leaderWaitMs);
       } else if (sinceMs <= dueMs) this.responses.giveUp(client);
+      else if (client.outstanding.length > 0) client.outstanding[0]!.leaderlessSinceMs = Infinity;
     }
     for (const client of this.#clients.lost)
       if (nowMs - client.lostAtMs >= leaderWaitMs) this.#giveUpLost(client);
@@ -323,16 +324,22 @@ export class ProxyOrigin {
   /**
    * A pop that was blocked at a lost leader ends at its timeout or by CLIENT UNBLOCK, also while no replica knows its outcome. If it has taken an element after
    * all, that is requeued. A node that has the leader's log does this for the waiter in its own state, if that has one.
+   *
+   * Other clients miss the element until then, so a timeout counts only after `leaderWaitMs`, when the loss is more than a failover.
    */
-  #endLostPop(client: OriginClient, nowMs: number): void {
+  #endLostPop(client: OriginClient, nowMs: number, leaderWaitMs: number): void {
     const { outstanding, requester } = client;
     if (outstanding.length !== 1) return;
-    const { ending, isDeferred, request, waiterId, waitsUntilMs } = outstanding[0]!;
+    const pop = outstanding[0]!;
+    const { ending, isDeferred, request, waiterId, waitsUntilMs } = pop;
     const isLost =
       this.#options.hasLog === false
         ? this.#clients.lost.has(client) && (waiterId !== 0 || isDeferred)
         : isDeferred;
-    if (!isLost || nowMs < waitsUntilMs || requester.isClosed || !isUndoablePop(request)) return;
+    if (!isLost || requester.isClosed || !isUndoablePop(request)) return;
+    pop.leaderlessSinceMs = Math.min(pop.leaderlessSinceMs, nowMs);
+    const isUnblocked = waitsUntilMs === -Infinity;
+    if (!isUnblocked && nowMs < Math.max(waitsUntilMs, pop.leaderlessSinceMs + leaderWaitMs)) return;
     const reply = new ReplyBuffer();
     reply.protocol = requester.reply.protocol;
     unblockedAnswers[ending]?.(reply);

@@ -40,8 +40,8 @@ export class BlockedRequests implements WaitingAnswers {
   readonly #destinations = new Map<string, number>();
   /** Requesters that have gone while the log took no entry that says so: what they wait for would still be given to them. */
   #gone: Requester[] = [];
-  /** When a leader was last known, or nobody waited. */
-  #leaderKnownMs = 0;
+  /** Infinity while a leader is known. */
+  #leaderlessSinceMs = Infinity;
   readonly #clock: Pick<Clock, "wallMs" | "monotonicMs">;
   /** Is told of answers whose requesters have gone. */
   readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
@@ -62,7 +62,6 @@ export class BlockedRequests implements WaitingAnswers {
 
   /** `request` waits as number `waiterId`; it still counts as pending. */
   add(waiterId: number, request: Request): void {
-    if (this.#requests.size === 0) this.#leaderKnownMs = this.#clock.monotonicMs();
     request.keepOnlyStrings();
     this.#requests.set(waiterId, request);
     this.#sinceMs.set(waiterId, this.#clock.monotonicMs());
@@ -122,13 +121,14 @@ export class BlockedRequests implements WaitingAnswers {
     return gone;
   }
 
-  /**
-   * Gives up all that wait once no leader has been known for `timeoutMs`: nothing is served here, and perhaps elsewhere. To be
-   * called now and then.
-   */
-  tick(nowMs: number, hasLeader: boolean, timeoutMs: number): void {
-    if (hasLeader || this.#requests.size === 0) this.#leaderKnownMs = nowMs;
-    if (nowMs - this.#leaderKnownMs < timeoutMs) return;
+  /** For how long no leader has been known; negative while one is. To be called at each tick. */
+  leaderlessMs(nowMs: number, hasLeader: boolean): number {
+    this.#leaderlessSinceMs = hasLeader ? Infinity : Math.min(this.#leaderlessSinceMs, nowMs);
+    return nowMs - this.#leaderlessSinceMs;
+  }
+
+  /** While no leader is known: gives up all that wait. Nothing is served here, and perhaps elsewhere. */
+  giveUp(): void {
     // For a requester that is closed, the client's node requeues already.
     for (const [waiterId, { requester }] of [...this.#requests])
       if (!requester.isClosed) this.#abandon(waiterId, (reply) => reply.error(errors.timeoutNotCommitted));

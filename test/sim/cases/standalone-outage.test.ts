@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { long } from "../../support/long-tests.ts";
+import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 import { ThreeShards } from "./three-shards.ts";
@@ -241,4 +242,31 @@ for (const seed of [1, 2, 3])
     expect(workers.acknowledged.size).toBeGreaterThan(100);
     expect([workers.lost, workers.repeatedCount]).toEqual([[], 0]);
     expect(workers.errors.filter((error) => !error.startsWith("LOADING "))).toEqual([]);
+  });
+
+test("a pop whose timeout passes while its gateway reconnects gets the element that it has taken", () => {
+  const world = new GatewayWorld({ settings: { standalone: "yes" } }).form();
+  const { leader, machines } = world.shards[0];
+  const gateway = world.addGateway();
+  const worker = sent(world.whole, gateway, "BRPOP queue 0.5");
+  const heal = world.cut(gateway, machines);
+  expect(world.talk(leader).ask("LPUSH queue job", "LLEN queue")).toEqual(["1", "0"]);
+  world.whole.runUntil("the link is lost", () => !gateway.isReady);
+  world.whole.run(500);
+  heal();
+  expect(worker.ask()).toEqual(["[queue, job]"]);
+});
+
+for (const isLogged of [true, false])
+  test(`so does a ${isLogged ? "logged" : "deferred"} pop whose follower is briefly without a leader`, () => {
+    const { world, leader, followers } = threeNodes();
+    const worker = sent(world, followers[0], "BRPOP queue 0.5");
+    // A script may use any key, so the pop is logged before it.
+    if (isLogged) sent(world, leader, 'EVAL "return 1" 0');
+    isolate(world, followers[0]);
+    expect(new Talk(world, leader.name).ask("LPUSH queue job", "LLEN queue")).toEqual(["1", "0"]);
+    world.runUntil("the leader is lost", () => !followers[0].process.node.member.hasCurrentLeader);
+    world.run(500);
+    world.network.heal();
+    expect(worker.ask()).toEqual(["[queue, job]"]);
   });

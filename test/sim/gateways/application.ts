@@ -67,6 +67,9 @@ export class Application {
     return { ...this.#messages.counts, ...this.#revocations.counts };
   }
 
+  /** As `MessageTrial.mark`. */
+  readonly markMessages = (): (() => boolean) => this.#messages.mark();
+
   /** Sends no more, lets time pass until everything is answered and delivered, and checks. */
   finish(): void {
     for (const part of [this.#messages, this.#revocations, this.load]) part.stop();

@@ -150,6 +150,7 @@ class GatewayHistory {
           shard,
           random: this.#newRandom(),
           electionTimeoutMs,
+          markMessages: this.#application!.markMessages,
           counts: this.#counts,
         }),
     );

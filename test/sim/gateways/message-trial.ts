@@ -86,6 +86,21 @@ export class MessageTrial {
     );
   }
 
+  /** Publishes on each topic. The result tells whether all subscribers have these messages, and as many as were sent before. */
+  mark(): () => boolean {
+    const client = this.#options.clients.connect();
+    // Its own number, because messages of different connections have no order.
+    const publisher = publishers + this.#sent;
+    for (const topic of this.#topics) this.#send(client, publisher, topic);
+    const counts = new Map(this.#topics.map((topic) => [topic, topic.sent.length]));
+    return () =>
+      client.openCount === 0 &&
+      this.#subscribers.every(
+        ({ subscriber, topic }) =>
+          subscriber.client.isOver || subscriber.messages.length >= counts.get(topic)!,
+      );
+  }
+
   check(): void {
     for (const { subscriber, topic } of this.#subscribers) {
       const tokens = subscriber.messages.map(({ channel, payload }) =>
@@ -102,14 +117,20 @@ export class MessageTrial {
     if (!this.#isPublishing) return;
     for (let left = 1 + random.below(pipelineMax); left > 0; left--) {
       const topic = this.#topics[random.below(2) === 0 ? 0 : random.below(this.#topics.length)]!;
-      const token = `${publisher}.${++this.#sent}`;
-      topic.sent.push(token);
-      sendChecked(client, topic.publish(token), () => {
-        this.#acknowledged++;
+      this.#send(client, publisher, topic, () => {
         if (client.openCount === 0)
           world.whole.time.after(random.below(pauseMsMax), () => this.#publish(client, publisher));
       });
     }
+  }
+
+  #send(client: VirtualClient, publisher: number, topic: Topic, done?: () => void): void {
+    const token = `${publisher}.${++this.#sent}`;
+    topic.sent.push(token);
+    sendChecked(client, topic.publish(token), () => {
+      this.#acknowledged++;
+      done?.();
+    });
   }
 }
 

@@ -1,5 +1,8 @@
 // The faults of one shard that a gateway's clients must not notice. The shard always has a working majority, and each gateway reaches
 // a member of it. One server is faulty at a time, and catches up before the next fault.
+//
+// A server that restarts or installs a snapshot has forgotten the earlier messages and replies (docs/reference/limits.md). After that, the
+// gateways and the other shards catch up too before the next fault, which could otherwise take the last copy of what they lack.
 
 import type { Random } from "../../../src/base/random.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
@@ -12,6 +15,8 @@ export interface ToleratedFaultsOptions {
   readonly shard: VirtualWorld;
   readonly random: Random;
   readonly electionTimeoutMs: number;
+  /** As `MessageTrial.mark`. */
+  readonly markMessages: () => () => boolean;
   /** Faults by kind, to which these are added. */
   readonly counts: Record<string, number>;
   /** Is called when a fault begins, and its result when the shard has caught up. `isLost`: the server's clients lose it. */
@@ -48,6 +53,7 @@ export class ToleratedFaults {
     const { shard, random, electionTimeoutMs, struck, world } = this.#options;
     const hasGateways = world.gateways.length > 0;
     for (;;) {
+      const memories = this.#memories();
       yield random.below(electionTimeoutMs);
       if (!this.#isStriking) break;
       const victim = (random.below(3) > 0 ? shard.leader : undefined) ?? this.#pick(shard.machines);
@@ -61,6 +67,7 @@ export class ToleratedFaults {
       yield* this.#strike(kind, victim);
       heal?.();
       yield* this.#catchUp();
+      if (this.#memories().some((memory, at) => memory !== memories[at])) yield* this.#letGatewaysCatchUp();
       ended?.();
     }
     this.isOver = true;
@@ -152,6 +159,23 @@ export class ToleratedFaults {
       );
     };
     this.#options.world.whole.trace.event(shard.machines[0]!.name, "fault: the shard has caught up");
+  }
+
+  /** An element changes when a server has forgotten messages and replies. */
+  #memories(): readonly unknown[] {
+    return this.#options.shard.machines.flatMap(({ process }) => [
+      process,
+      process!.node.member?.blocked.kept.restoredIndex,
+    ]);
+  }
+
+  /** A gateway asks each member that it hears for the outcomes of its lost writes, so that is over when later messages have arrived. */
+  *#letGatewaysCatchUp(): Steps {
+    const { markMessages, shard, world } = this.#options;
+    const { clusterId } = shard.machines[0]!.process!.node;
+    for (const { serving } of world.gateways)
+      yield () => serving.gateway.links.watches.get(clusterId)!.hearsAllMembers;
+    yield markMessages();
   }
 
   #record(kind: Kind, { name }: VirtualMachine): void {

@@ -101,16 +101,17 @@ export class SmallDisks {
   }
 
   /**
-   * The files of a node that is removed or replaced stay on the disk until an operator deletes them. And with fewer voters, a follower that the
-   * data have outgrown may be needed for a majority.
+   * The files of a node that is removed or replaced stay on the disk until an operator deletes them. And with fewer voters, or while one has
+   * lost its data, a follower that the data have outgrown may be needed for a majority.
    */
   #spareReplaced({ budget, operator, supervisor, world }: FaultContext): void {
     const voters = world.leader?.process?.node.member?.members.filter(({ voting }) => voting);
     const hasFewerVoters = (voters?.length ?? Infinity) < this.#voterCount;
     this.#voterCount = voters?.length ?? this.#voterCount;
+    const hasLostVoter = hasFewerVoters || world.machines.some((machine) => budget.isDamaged(machine));
     for (const [machine, nodeId] of this.#small) {
       const isSame = supervisor.nodeIdOf(machine) === nodeId && !machine.hasLeft;
-      if (isSame && !hasFewerVoters && !budget.isDamaged(machine) && !operator.isBusyWith(machine)) continue;
+      if (isSame && !hasLostVoter && !operator.isBusyWith(machine)) continue;
       machine.disk.capacityBytes = Infinity;
       this.#small.delete(machine);
     }

@@ -121,7 +121,7 @@ export const raftOptions = [
       name: "proxy-response-timeout",
       ...ranges.positiveMilliseconds,
       default: "10000",
-      help: "How long a follower waits for the leader's reply to a proxied command, not counting the time in which the leader is busy with commands, or large commands or replies are on their way. After that, the client is told that the outcome is unknown.",
+      help: "How long a follower waits for the leader's reply to a proxied command, not counting the time in which the leader is busy with commands, or large commands or replies are on their way. After that, the client is told that the outcome of a write is unknown, and a read is sent again with twice the time.",
     },
     {
       name: "reconnect-interval",

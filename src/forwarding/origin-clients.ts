@@ -70,6 +70,8 @@ export class OriginClient {
   seenCount = 0;
   /** When the link to the leader was lost with requests on it. */
   lostAtMs = 0;
+  /** How often its requests have timed out since its last reply. */
+  timeoutCount = 0;
   /** The leader's term if a link was lost since its last reply while a read that may be large was on it. */
   lostReadTerm: Term | null = null;
   /** The responses to its oldest requests, of which the first waits for its confirmation; and the size of their replies. */
@@ -249,6 +251,7 @@ export class OriginClients {
     assert(oldest !== undefined, "a client with a request under way");
     this.byRequest.delete(oldest.requestId);
     client.lostReadTerm = null;
+    client.timeoutCount = 0;
     if (client.arriving?.outstanding === oldest) client.abandonArriving();
     if (oldest.needsReceipt) client.link?.replyReceived(client.clientId);
     if (oldest.returned) client.returnedCount--;

@@ -92,6 +92,7 @@ export interface ForwardedWork {
   readonly abandoned: AbandonedPops;
 }
 
+const timeoutFactorMax = 64;
 const noArguments: readonly string[] = [];
 
 /** Reused for every request. */
@@ -300,8 +301,10 @@ export class ProxyOrigin {
       ) {
         restartTimeouts(client, nowMs);
         this.#endLostPop(client, nowMs, leaderWaitMs);
-      } else if (sinceMs <= dueMs) this.responses.giveUp(client);
-      else if (client.outstanding.length > 0) client.outstanding[0]!.leaderlessSinceMs = Infinity;
+      } else if (sinceMs <= nowMs - responseMs * timeoutFactorOf(client)) {
+        client.timeoutCount++;
+        this.responses.giveUp(client);
+      } else if (client.outstanding.length > 0) client.outstanding[0]!.leaderlessSinceMs = Infinity;
     }
     for (const client of this.#clients.lost)
       if (nowMs - client.lostAtMs >= leaderWaitMs) this.#giveUpLost(client);
@@ -356,6 +359,12 @@ function prepare(requestId: number, term: Term, assumption: Assumption | null): 
   sent.term = term;
   sent.assumedTerm = assumption?.assumedTerm;
   sent.assumedIndex = assumption?.assumedIndex;
+}
+
+/** Reads that time out are sent again. On a slow line they would queue behind their earlier copies forever, so their time doubles. */
+function timeoutFactorOf({ outstanding, timeoutCount }: OriginClient): number {
+  if (timeoutCount === 0 || outstanding.some(({ request }) => request.isWrite)) return 1;
+  return Math.min(2 ** timeoutCount, timeoutFactorMax);
 }
 
 /** One millisecond ahead, so that a limit of 0 does not end the wait. */

@@ -158,3 +158,13 @@ test.each([true, false])("a witness relays for a gateway that was started before
   expect(world.talk(gateway).ask("INCR counter", "GET counter")).toEqual(["1", "1"]);
   expect(gateway.serving.gateway.links.home.leader.isRelayed).toBeTrue();
 });
+
+test("small reads that together take longer than proxy-response-timeout on their line are answered", () => {
+  const world = new GatewayWorld().form();
+  const gateway = world.addGateway({ settings: { "proxy-response-timeout": "300" } });
+  const reader = world.talk(gateway);
+  for (const { name } of world.shards[0].machines) world.whole.network.throttle(gateway.name, name, 0.1);
+  reader.send(...Array.from({ length: 40 }, () => `GET ${"k".repeat(200)}`));
+  world.whole.run(10_000);
+  expect(reader.takeReplies()).toEqual(Array(40).fill("(nil)"));
+});

@@ -55,5 +55,5 @@ async function live(check: ProgressCheck, random: SeededRandom, { hasWitness, vo
   }
   check.observe();
   events.check("g1");
-  await check.checkDoctor(faults, [...new Set([...events.members, ...faults.stopped])]);
+  await check.checkDoctor(faults, shard.machines, events.off);
 }

@@ -152,8 +152,12 @@ export class ProgressCheck {
     return "slow-node" in this.counts ? 2 * this.probes.length * this.#large.largeWriters * this.#valueMs : 0;
   }
 
-  /** `all` are the machines of one shard; those that are no members any more need no finding. */
-  async checkDoctor(faults: LastingFaults, all: readonly VirtualMachine[]): Promise<void> {
+  /** `all` are the machines of one shard; those that are no members any more need no finding. `off` has those that do not run. */
+  async checkDoctor(
+    faults: LastingFaults,
+    all: readonly VirtualMachine[],
+    off: ReadonlySet<VirtualMachine> = faults.stopped,
+  ): Promise<void> {
     const { whole } = this.world;
     const leader = all.find(
       (machine) => !faults.stopped.has(machine) && machine.process?.node.disposition === "serve",
@@ -171,9 +175,9 @@ export class ProgressCheck {
     }
     const names = (...nodes: readonly VirtualMachine[]): boolean =>
       texts.some((text) => nodes.every(({ name }) => text.includes(`${name}:`)));
-    const running = machines.filter((machine) => !faults.stopped.has(machine));
+    const running = machines.filter((machine) => !off.has(machine));
     const broken = [
-      ...machines.flatMap((machine) => (faults.stopped.has(machine) ? [[machine]] : [])),
+      ...machines.flatMap((machine) => (off.has(machine) ? [[machine]] : [])),
       ...running.flatMap((one) =>
         running.flatMap((other) => (faults.areLinked(one, other) ? [] : [[one, other]])),
       ),

@@ -11,6 +11,7 @@
 // through: the majority may need somebody who lacks them.
 // *Rest*: nothing is under way any more, every machine is a member or has left, and all members have applied the same.
 
+import { claimDelayMsOf } from "../../src/node/configured.ts";
 import { channels } from "../../src/peer/hello.ts";
 import { noNode } from "../../src/raft/types.ts";
 import type { Operator } from "./operator.ts";
@@ -98,9 +99,20 @@ export class Liveness {
       this.#disksBusyUntilMs - this.#startMs,
       ...world.machines.map(({ process }) => process?.busyForMs ?? 0),
     );
+    // A node at a new address first waits for the silence of its old one, by a clock that may have been slow.
+    const hasMoved = world.running.some(
+      ({ name, process }) => process!.node.state !== "up" && world.network.addressOf(name) !== name,
+    );
+    const claimMs = hasMoved ? claimDelayMsOf(world.running[0]!.process!.config) / swarm.clockRates[0] : 0;
     // A link is dropped after two response timeouts of silence, looked at twice in one.
     return (
-      busyMs + 2.5 * responseTimeoutMs + 2 * connectionTimeoutMs + network.lateMsMax + reconnectMsMax + 1000
+      busyMs +
+      claimMs +
+      2.5 * responseTimeoutMs +
+      2 * connectionTimeoutMs +
+      network.lateMsMax +
+      reconnectMsMax +
+      1000
     );
   }
 

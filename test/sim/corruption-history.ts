@@ -5,6 +5,7 @@
 // No start may fail, no answer may be wrong, and no key that the faults have spared may lose a write or get an error. In the end all members
 // have the state that the log gives.
 
+import { CorruptValueError } from "../../src/base/corrupt-value.ts";
 import { messageOf } from "../../src/base/message-of.ts";
 import type { SeededRandom } from "../../src/base/random.ts";
 import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
@@ -144,6 +145,8 @@ class CorruptionHistory {
     this.#until("the new member has caught up", () => this.#isWhole);
     for (const machine of world.machines) machine.kill();
     this.#until("all members have started again", () => this.#isWhole);
+    // A page that only the checkpoint needed is found after a start. The new member has a good copy.
+    this.#until("every value can be read", () => this.#isWhole && world.machines.every(isReadable));
     this.#checkStates();
   }
 
@@ -296,5 +299,15 @@ class CorruptionHistory {
       if (!machine.isRunning && !this.#supervisor.isHeld(machine)) machine.start();
     this.#world.run(forMs);
     this.#clients.noteLosses();
+  }
+}
+
+function isReadable({ process }: VirtualMachine): boolean {
+  try {
+    stateDigest(process!.node.member!.replica.stateMachine.keyspace);
+    return true;
+  } catch (error) {
+    if (error instanceof CorruptValueError) return false;
+    throw error;
   }
 }

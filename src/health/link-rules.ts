@@ -39,7 +39,7 @@ export function cutLinks(nodes: readonly NodeView[]): readonly Finding[] {
 }
 
 function lacks(one: NodeView, other: NodeView): boolean {
-  return other.id !== null && one.unlinkedIds.includes(other.id);
+  return other.id !== null && one.cutIds.includes(other.id);
 }
 
 function cutLink(one: NodeView, other: NodeView, nodes: readonly NodeView[]): Finding {

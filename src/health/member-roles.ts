@@ -22,6 +22,8 @@ export interface NamedMember {
   readonly kind: MemberKind;
   /** The node that lists it has a link to it. */
   readonly isLinked: boolean;
+  /** Since that node has lost its link; Infinity if it does not say. */
+  readonly lostSeconds: number;
   /** That node has tried since its start, and has never had one. */
   readonly isNeverReached: boolean;
   /** Small packets pass between the two, and large ones do not. */
@@ -94,6 +96,7 @@ export function membersIn(fields: InfoFields, isEncrypted: boolean): readonly Na
         id: Number(parts.get("id")),
         kind,
         isLinked: parts.get("state") === "connected",
+        lostSeconds: Number(parts.get("lost_secs") ?? Infinity),
         isNeverReached: parts.get("conn_oks") === "0" && Number(parts.get("conn_errors")) > 0,
         dropsLargePackets: parts.get("large_packets") === "lost",
         callingHost: parts.get("calls_from") ?? "",

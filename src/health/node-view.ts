@@ -14,6 +14,9 @@ import { kindIn, type MemberKind, type NamedMember, roleIn } from "./member-role
 import { prefixesIn, type PrefixView } from "./prefix-rules.ts";
 import { tierIn, type TierView } from "./tier-view.ts";
 
+/** A link that a lost packet has closed is open again within this time. */
+const reopeningSeconds = 2;
+
 /** What a node has answered, or why it has not. */
 export interface NodeAnswer {
   readonly address: Address;
@@ -130,7 +133,9 @@ export interface NodeView extends MemberKind, CopiesView {
   /** The other members to which it has a link, and those to which it has none. */
   readonly linkedIds: readonly number[];
   readonly unlinkedIds: readonly number[];
-  /** Those of the latter that have a link to it. */
+  /** Those of the latter whose link is not just being reopened. */
+  readonly cutIds: readonly number[];
+  /** Those without a link that have a link to it. */
   readonly callingIds: readonly number[];
 }
 
@@ -157,6 +162,9 @@ export function nodeView(
     busyLeader: busyLeaderIn(info.get("raft_leader_busy"), answer.askedWallMs),
     linkedIds: answer.peers.flatMap(({ id, isLinked }) => (isLinked ? id : [])),
     unlinkedIds: answer.peers.flatMap(({ id, isLinked }) => (isLinked ? [] : id)),
+    cutIds: answer.peers.flatMap(({ id, isLinked, lostSeconds }) =>
+      isLinked || lostSeconds < reopeningSeconds ? [] : id,
+    ),
     callingIds: answer.peers.flatMap(({ callingHost, id }) => (callingHost === "" ? [] : id)),
     joinStatus: info.get("raft_join_status"),
     formerPeers:

@@ -91,6 +91,8 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   connectOks = 0;
   /** When the link was last opened, on the monotonic clock; null for never. */
   lastConnectedMs: number | null = null;
+  /** The same for when it was last lost. */
+  lastLostMs: number | null = null;
 
   constructor(
     environment: LinkEnvironment,
@@ -297,6 +299,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     if (this.#link !== null && this.#dialsListed) this.#addresses.answered(this.#link.lastHeardMs);
     this.#link = null;
     this.#state = "disconnected";
+    this.lastLostMs = this.#environment.clock.monotonicMs();
     this.#environment.logger.notice(`${this.#name} lost: ${reason}`);
     this.#pause();
     this.#owner.lost(this);

@@ -19,6 +19,8 @@ export interface PeerStatistics {
   readonly state: LinkState;
   /** When it was last opened, on the monotonic clock; null for never. */
   readonly lastConnectedMs: number | null;
+  /** The same for when it was last lost. */
+  readonly lastLostMs: number | null;
   /** Attempts to open it that failed, and that succeeded. */
   readonly connectErrors: number;
   readonly connectOks: number;
@@ -141,12 +143,13 @@ export class OutgoingPeer implements OutgoingOwner {
   }
 
   statistics(): PeerStatistics {
-    const { state, lastConnectedMs, connectErrors, connectOks } = this.control;
+    const { state, lastConnectedMs, lastLostMs, connectErrors, connectOks } = this.control;
     let queuedBytes = 0;
     for (const { link } of [this.control, this.bulk, this.#proxy]) queuedBytes += link?.queuedBytes ?? 0;
     return {
       state,
       lastConnectedMs,
+      lastLostMs,
       connectErrors,
       connectOks,
       bulkFailures: this.#bulkLosses + this.bulk.connectErrors,

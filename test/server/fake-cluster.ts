@@ -393,6 +393,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
         staysLearner: false,
         priority: 0,
         lastConnectedSeconds: 3537,
+        lostSeconds: -1,
         silentSeconds: 2,
         connectErrors: 0,
         connects: 1,

@@ -169,6 +169,7 @@ function peersOf(member: ShownMember, nowMs: number): PeerStatus[] {
       if (id === member.id) return;
       const link = member.transport.statistics(id);
       const connectedMs = link?.lastConnectedMs ?? null;
+      const lostMs = link?.state === "connected" ? null : (link?.lastLostMs ?? null);
       const heardMs = heardAt.get(id) ?? -Infinity;
       peers.push({
         silentSeconds: heardMs === -Infinity ? -1 : Math.max(0, Math.floor((nowMs - heardMs) / 1000)),
@@ -184,6 +185,7 @@ function peersOf(member: ShownMember, nowMs: number): PeerStatus[] {
         isWitness,
         priority: priorityOf(member.replica.stateMachine.keyspace.settings, id),
         lastConnectedSeconds: connectedMs === null ? -1 : Math.floor((nowMs - connectedMs) / 1000),
+        lostSeconds: lostMs === null ? -1 : Math.floor((nowMs - lostMs) / 1000),
         connectErrors: link?.connectErrors ?? 0,
         connects: link?.connectOks ?? 0,
         matchIndex: member.raft.matchIndexOf(id),

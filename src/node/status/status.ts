@@ -74,6 +74,8 @@ export interface PeerStatus {
   readonly priority: number;
   /** Seconds since the link was last made, -1 when it never was. */
   readonly lastConnectedSeconds: number;
+  /** Seconds since the link was lost; -1 while it is open, or if it never was. */
+  readonly lostSeconds: number;
   /** Seconds since the last Raft message between it and the leader, if this node is the other of the two; else -1. */
   readonly silentSeconds: number;
   readonly connectErrors: number;

@@ -232,7 +232,7 @@ export const vlotSections = [
         "raft_dropped_for_nodes",
       ],
       [
-        "Each other member: its `id`, `addr` and `port`, the `state` of the link, and whether it is `voting`. Where they apply, also `tls_port`, `promotable=no`, `spare`, `witness`, `priority`, `full` (its disk), `large_packets=lost`, `calls_from` (its host, while only it has a link) and `mismatch`.",
+        "Each other member: its `id`, `addr` and `port`, the `state` of the link, and whether it is `voting`. Where they apply, also `tls_port`, `promotable=no`, `spare`, `witness`, `priority`, `full` (its disk), `large_packets=lost`, `lost_secs` (since the link was lost), `calls_from` (its host, while only it has a link) and `mismatch`.",
         "raft_node<n>",
       ],
     ],

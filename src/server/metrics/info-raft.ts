@@ -176,6 +176,7 @@ function describePeer(peer: PeerStatus): string {
     (peer.priority === 0 ? "" : `,priority=${peer.priority}`) +
     (peer.isFull ? ",full=yes" : "") +
     (peer.dropsLargePackets ? ",large_packets=lost" : "") +
+    (peer.lostSeconds < 0 ? "" : `,lost_secs=${peer.lostSeconds}`) +
     (peer.callingHost === "" ? "" : `,calls_from=${peer.callingHost}`) +
     (peer.mismatch === null ? "" : `,mismatch=${peer.mismatch}`)
   );

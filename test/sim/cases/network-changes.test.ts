@@ -319,3 +319,15 @@ describe("running machines with new addresses", () => {
     whole.runUntil("the moves", () => hostsOf(shard) === "10.1.0.101,10.1.0.102,10.1.0.3");
   });
 });
+
+test("doctor names a link that stays down, and not one that has just been lost", async () => {
+  const { followers, leader, whole, world } = formed();
+  const [follower] = followers;
+  whole.run(4000);
+  world.cut(leader, [follower]);
+  const isLinked = () => leader.process.node.raftStatus().peers.every(({ state }) => state === "connected");
+  whole.runUntil("the link is lost", () => !isLinked(), 30_000);
+  expect(await diagnosis(world, leader)).not.toContain("no link to each other");
+  whole.run(2100);
+  expect(await diagnosis(world, leader)).toContain("no link to each other");
+});

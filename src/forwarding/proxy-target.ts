@@ -441,6 +441,8 @@ class ProxiedClient implements Requester, Recipient {
     const admitted = this.#session.gateway?.admit(item, found) ?? item;
     if (typeof admitted === "string") return this.#answerError(item, admitted);
     if (this.#session.gateway !== undefined && !this.#mayFollowReads(item, found)) return false;
+    // Admission copies it into the log entry.
+    this.reply.protocol = item.protocol;
     const wantsLog = !found.isWrite && item.term !== 0 && this.#session.gateway !== undefined;
     const logged = wantsLog ? this.#loggedFormOf(item, found) : null;
     const request = logged ?? Request.take(this, found, admitted.args, item.dbIndex);
@@ -495,7 +497,6 @@ class ProxiedClient implements Requester, Recipient {
     if (denied !== null)
       reportDenial(request, { context: "toplevel", denial: denied, found, args: request.args });
     if (obstacle !== null) return this.#answerError(item, obstacle, request);
-    this.reply.protocol = item.protocol;
     this.noTouch = item.noTouch;
     request.forwardedId = item.requestId;
     const { from } = this.#session;

@@ -155,7 +155,12 @@ class LogReplay extends StateMachine {
     // A COMMIT may be repeated.
     if (checked === null) return;
     this.#prepared.set(id, null);
-    this.#add("write", this.#pipelines.get(id)?.filter(isRun).flatMap(callsOf) ?? checked, "", Number(args[1]));
+    this.#add(
+      "write",
+      this.#pipelines.get(id)?.filter(isRun).flatMap(callsOf) ?? checked,
+      "",
+      Number(args[1]),
+    );
   }
 
   /** A nil array is the reply of one that has timed out. */

@@ -63,7 +63,12 @@ export class Faults {
       const ends = [this.#begin("server", host), ...(isLost ? [this.#begin("loss", host)] : [])];
       return () => ends.forEach((end) => end());
     };
-    return new ToleratedFaults({ world, shard, random, electionTimeoutMs, counts, struck });
+    const { time } = world.whole;
+    const markMessages =
+      (untilMs = time.nowMs + 3 * electionTimeoutMs) =>
+      () =>
+        time.nowMs > untilMs;
+    return new ToleratedFaults({ world, shard, random, electionTimeoutMs, counts, struck, markMessages });
   }
 
   *#migrate(): Steps {

@@ -89,7 +89,16 @@ export function errorOf({ reply }: Operation): string | null {
 export function describeOperation(operation: Operation): string {
   const { answeredMs, calls, connection, dbIndex, kind, reply, sentMs } = operation;
   const shown = (args) => (args[0] === "EVAL" ? args.with(1, "(script)") : args);
-  const sent = calls.map((args) => brief(shown(args).map((arg) => brief(JSON.stringify(arg), 24)).join(" "), 400)).join("; ");
+  const sent = calls
+    .map((args) =>
+      brief(
+        shown(args)
+          .map((arg) => brief(JSON.stringify(arg), 24))
+          .join(" "),
+        400,
+      ),
+    )
+    .join("; ");
   const outcome = reply === null ? "no reply" : `${brief(textOf(reply), 300)} at ${answeredMs.toFixed(1)}`;
   return `${connection.name} on ${connection.target}, db ${dbIndex}, ${kind} at ${sentMs.toFixed(1)}: ${sent} -> ${outcome}`;
 }

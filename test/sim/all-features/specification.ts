@@ -48,7 +48,12 @@ export class Specification {
   }
 
   call(args: Args, dbIndex: number, protocol: 2 | 3 = 2): ReplyValue {
-    const call = { command: commandOf(args), args, dbIndex, caller: { ...caller, speaksResp3: protocol === 3 } };
+    const call = {
+      command: commandOf(args),
+      args,
+      dbIndex,
+      caller: { ...caller, speaksResp3: protocol === 3 },
+    };
     const reply = this.#reply;
     reply.protocol = protocol;
     const waiterId = goesThroughLog(call.command)

@@ -241,3 +241,14 @@ test("on a gateway, a PUBLISH does not pass an earlier UNSUBSCRIBE", () => {
   expect(gateway.serving.server.subscriptions.count("channel")).toBe(0);
   expect(publisher.ask("PUBLISH c m")).toEqual(["0"]);
 });
+
+test("the first forwarded transaction of a client is answered in its protocol", () => {
+  const { world, gateway, follower } = worldOf();
+  for (const tag of ["a", "b"])
+    for (const entrance of [gateway, follower]) {
+      const replies = world
+        .talk(entrance, "HELLO 3")
+        .ask("MULTI", `ZADD {${tag}}z 1 m`, `ZRANGE {${tag}}z 0 0 WITHSCORES`, "EXEC");
+      expect(replies.at(-1)).toEndWith(", [[m, 1]]]");
+    }
+});

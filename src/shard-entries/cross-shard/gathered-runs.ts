@@ -67,6 +67,8 @@ export class GatheredRound {
   readonly #limited: readonly { readonly keys: readonly NamedKey[]; readonly growthBytesMax: number }[];
   /** For each of those, the size that its keys may have at the end. */
   #sizesMax: readonly number[] = [];
+  /** As in `PartScope`. A shard whose machine is full lets its keys grow by little. */
+  readonly #mayBeAboveMaxmemory: boolean;
   #view: AllShardsView | undefined;
   /** Set by `run`. */
   #finder!: Finder;
@@ -86,6 +88,8 @@ export class GatheredRound {
       return growthBytesMax === undefined ? [] : [{ keys, growthBytesMax }];
     });
     this.#calls = foundCalls(context.commands, part.calls);
+    const hasMemory = [...(growthLimits?.values() ?? [])].every((bytes) => bytes > fullShardGrowthBytesMax);
+    this.#mayBeAboveMaxmemory = this.#calls.length === 1 && isFull === true && hasMemory;
     this.#allKeys = allKeys ?? null;
     this.#gathering = new Gathering(context.keyspace, gathered, part, this.#calls);
     this.#stubs = stubs ?? null;
@@ -111,7 +115,7 @@ export class GatheredRound {
       ...scopeOf(context, this.#part, atMs, ""),
       refusalOf: this.#refusalOf,
       allShards: this.#view,
-      mayBeAboveMaxmemory: this.#calls.length === 1,
+      mayBeAboveMaxmemory: this.#mayBeAboveMaxmemory,
       ...(finder !== null && { stubTypeOf: stubs.typeOf, isGuessing: finder.isGuessing }),
     };
     return context.within(scope, () => {

@@ -4,10 +4,9 @@
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import type { SeededRandom } from "../../../src/base/random.ts";
 import { goesThroughLog } from "../../../src/engine/command.ts";
-import { keysOf } from "../../../src/engine/keys-of.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
-import { type Args, commandOf } from "./operation.ts";
+import { type Args, commandOf, keysIn } from "./operation.ts";
 
 /** The types of a history, each with the commands without which its keys would stay empty. */
 const fillers = {
@@ -65,7 +64,7 @@ export class CallSource {
     });
     const draw = this.drawer(random);
     const calls = Array.from({ length: sampledCallCount }, () => draw());
-    this.keys = [...new Set(calls.flatMap((args) => keysOf(commandOf(args), args).map((at) => args[at])))];
+    this.keys = [...new Set(calls.flatMap(keysIn))];
   }
 
   /** A function that returns the next call of one client. */
@@ -96,9 +95,7 @@ export class CallSource {
     const number = ++this.#uniqueCount;
     // A node refuses a script that it has stopped shortly before.
     const end = loops ? `local number = ${number} ${endlessLoop}` : "return replies";
-    const keys = declaresKeys
-      ? calls.flatMap((args) => keysOf(commandOf(args), args).map((at) => args[at]))
-      : [];
+    const keys = declaresKeys ? calls.flatMap(keysIn) : [];
     const encoded = calls.flatMap((args) => [String(args.length), ...args]);
     return ["EVAL", `${callsScript} ${end}`, String(keys.length), ...keys, ...encoded, String(number)];
   }

@@ -182,7 +182,7 @@ export class Checker {
   #write(write: Write): void {
     const { attempt, execution, isHeard, operation } = write;
     const specification = this.#specification;
-    specification.setClock(execution.clockMs);
+    specification.setClock(write.clockMs);
     if (execution.kind === "requeue") this.#requeue(execution.calls[0]);
     if (operation === null) return;
     const cursor = this.#cursors.get(operation.connection);

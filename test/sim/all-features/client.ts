@@ -17,6 +17,7 @@ import {
   type OperationKind,
   signaturesOf,
   timeoutMsOf,
+  keysIn,
 } from "./operation.ts";
 
 /** What all clients of a history share. */
@@ -60,6 +61,9 @@ export class Client {
   #open: { readonly operation: Operation; skippedCount: number; refusal?: ReplyValue | null }[] = [];
   #subscribed = new Set<string>();
   #watch: Operation | null = null;
+  /** The calls of the transaction that follows `#watch`. */
+  #planned: Args[] | null = null;
+  #pop: Args | null = null;
   #dbIndex = 0;
 
   constructor(name: string, audience: Audience, random: SeededRandom) {
@@ -67,13 +71,13 @@ export class Client {
     this.#audience = audience;
     this.#random = random;
     this.#nextCall = audience.source.drawer(random);
-    this.#isWorker = chance(random, 25);
+    this.#isWorker = chance(random, 30);
     this.#actions = [
       "command",
       ...actions.flatMap((action) => Array.from({ length: pick(random, [0, 0, 1, 3]) }, () => action)),
     ];
     this.#burstMax = pick(random, [1, 1, 3, 10]);
-    this.#pauseMsMax = pick(random, [10, 40, 200]);
+    this.#pauseMsMax = pick(random, [10, 40, 40, 300]);
     this.#patience = pick(random, [100, 100, 70, 20]);
     this.#leaving = pick(random, [0, 0, 2]);
   }
@@ -152,11 +156,14 @@ export class Client {
       this.#do(pick(this.#random, this.#actions));
   }
 
+  /** A worker mostly repeats its command. */
   #sendPop(): void {
-    for (let left = 20; left > 0; left--) {
+    if (chance(this.#random, 10)) this.#pop = null;
+    for (let left = 50; left > 0 && this.#pop === null; left--) {
       const args = this.#nextCall();
-      if (commandOf(args).findsNothing !== undefined) return void this.#send("command", [args]);
+      if (commandOf(args).findsNothing !== undefined) this.#pop = args;
     }
+    if (this.#pop !== null) this.#send("command", [this.#pop]);
   }
 
   #do(action: (typeof actions)[number]): void {
@@ -167,12 +174,21 @@ export class Client {
     else if (action === "script") this.#send("command", [this.#script()]);
     else if (action === "subscribe") this.#toggleSubscription(pick(random, channels));
     else if (action === "select") this.#select();
-    else if (action === "watch" && this.#watch === null)
-      this.#watch = this.#send("watch", [["WATCH", pick(random, source.keys), pick(random, source.keys)]]);
-    else {
-      const calls = [...this.#innerCalls("no_multi"), ...(chance(random, 15) ? [this.#script()] : [])];
-      if (this.#send("transaction", calls) !== null) this.#watch = null;
-    }
+    else if (action === "watch" && this.#watch === null) this.#sendWatch();
+    else if (this.#send("transaction", this.#planned ?? this.#transactionCalls()) !== null)
+      this.#watch = this.#planned = null;
+    else this.#planned = null;
+  }
+
+  #sendWatch(): void {
+    const random = this.#random;
+    this.#planned = this.#transactionCalls();
+    const keys = [...this.#planned.flatMap(keysIn), pick(random, this.#audience.source.keys)];
+    this.#watch = this.#send("watch", [["WATCH", pick(random, keys), pick(random, keys)]]);
+  }
+
+  #transactionCalls(): Args[] {
+    return [...this.#innerCalls("no_multi"), ...(chance(this.#random, 15) ? [this.#script()] : [])];
   }
 
   #script(): Args {

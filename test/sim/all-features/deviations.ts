@@ -29,6 +29,7 @@ interface Scene {
   readonly connection: Connection;
   readonly error: string;
   readonly isOnGateway: boolean;
+  readonly isPatient: boolean;
   /** Whether there was such a cause during the deviation, or shortly before. */
   had(kind: CauseKind, host?: string): boolean;
   /** Whether the connection's process has been gone so briefly that no node can know it yet, or went afterwards. */
@@ -60,6 +61,17 @@ export const acceptedDeviations: readonly Row[] = [
     deviation: "error",
     cause: "The client is connected to a node, and a node or a link has failed.",
     holds: ({ error, had, isOnGateway }) => outage.test(error) && !isOnGateway && had("server"),
+  },
+  {
+    deviation: "error",
+    cause: "A failure or a migration outlasts `leader-wait-timeout` or `proxy-response-timeout`.",
+    holds: ({ error, had, isPatient }) =>
+      outage.test(error) && !isPatient && (had("server") || had("migration")),
+  },
+  {
+    deviation: "closed connection",
+    cause: "A failure outlasts those timeouts, and the outcome of a write is unknown.",
+    holds: ({ had, isPatient }) => !isPatient && had("server"),
   },
   {
     deviation: "error",
@@ -108,6 +120,8 @@ export interface CauseTimes {
   readonly aftermathMs: number;
   /** How long nodes take to notice that a process is gone. */
   readonly noticeMs: number;
+  /** `leader-wait-timeout` and `proxy-response-timeout` are longer than any fault. */
+  readonly isPatient: boolean;
 }
 
 /** What has happened in a run. */
@@ -146,6 +160,7 @@ export class Causes {
         this.#all.some(
           (cause) => isOf(cause, kind, host) && cause.fromMs <= toMs && cause.toMs + aftermathMs >= fromMs,
         ),
+      isPatient: this.#times.isPatient,
       isLossUnnoticed: fromMs <= goneMs + noticeMs,
     };
     const row = acceptedDeviations.find((each) => each.deviation === deviation && each.holds(scene));

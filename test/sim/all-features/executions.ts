@@ -22,8 +22,8 @@ export interface Execution {
   readonly calls: readonly InnerCall[];
   /** In the world's time. */
   readonly atMs: number;
-  /** The shard's clock. */
-  readonly clockMs: number;
+  /** The time at which a call has run. */
+  readonly clockMsOf: (call?: InnerCall) => number;
   /** Its reply if that is an error; otherwise null. */
   readonly error: string | null;
 }
@@ -74,14 +74,17 @@ export function recordingPipelines(pipelines: Map<string, unknown>, work: () => 
 
 /** In the order in which they took effect. */
 export function executionsOf(world: VirtualWorld, { byShard }: CommitTimes, pipelines): Execution[] {
+  const partClocks = new Map<string, number>();
   const all = [...byShard].flatMap(([id, times]) =>
-    new LogReplay(pipelines).replay(world.invariants.referenceOf(id).entries, times),
+    new LogReplay(pipelines, partClocks).replay(world.invariants.referenceOf(id).entries, times),
   );
   return all.toSorted((one, other) => one.atMs - other.atMs);
 }
 
 class LogReplay extends StateMachine {
   readonly #pipelines;
+  /** By the ids of the transaction and the shard: a pipeline that was not tried runs at the time of each shard. */
+  readonly #partClocks: Map<string, number>;
   readonly #executions: Execution[] = [];
   readonly #reply = new ReplyBuffer();
   /** By the waiter's id, and by the transaction's. */
@@ -93,7 +96,7 @@ class LogReplay extends StateMachine {
   readonly #published: string[];
   #atMs = 0;
 
-  constructor(pipelines) {
+  constructor(pipelines, partClocks: Map<string, number>) {
     const [ended, messages, reply] = [[], [], new ReplyBuffer()];
     const published = (channel) => messages.push(channel);
     const resolved = (id) =>
@@ -106,6 +109,7 @@ class LogReplay extends StateMachine {
     this.#ended = ended;
     this.#published = messages;
     this.#pipelines = pipelines;
+    this.#partClocks = partClocks;
   }
 
   replay(entries, commitTimes: readonly number[]): Execution[] {
@@ -128,6 +132,8 @@ class LogReplay extends StateMachine {
     const args = [...call.args];
     const hasEffect = this.#published.splice(0).length > 0 || this.keyspace.revision !== revision;
     if (waiterId === returnedId) return waiterId;
+    if (command.name === "raft.commit" || command.name === "raft.finish")
+      this.#partClocks.getOrInsert(`${args[2]} ${this.keyspace.shard.id}`, this.keyspace.clockMs);
     if (waiterId !== 0) this.#blocked.set(waiterId, { args, dbIndex });
     if (command.name === "raft.prepare") this.#prepare(args);
     else if (command.name === "raft.commit") this.#commit(args, reply);
@@ -155,12 +161,20 @@ class LogReplay extends StateMachine {
     // A COMMIT may be repeated.
     if (checked === null) return;
     this.#prepared.set(id, null);
-    this.#add(
-      "write",
-      this.#pipelines.get(id)?.filter(isRun).flatMap(callsOf) ?? checked,
-      "",
-      Number(args[1]),
+    const { atMs, triedCount } = endings.get(this.keyspace.shard.id);
+    const steps = this.#pipelines.get(id)?.filter(isRun);
+    const calls = steps?.flatMap((step) =>
+      callsOf(step).map((call) => Object.assign(call, { shardId: step.shardId })),
     );
+    const clockMsOf = (call) =>
+      calls === undefined || triedCount !== undefined ? atMs : this.#partClocks.get(`${id} ${call.shardId}`);
+    this.#executions.push({
+      kind: "write",
+      calls: calls ?? checked,
+      atMs: this.#atMs,
+      clockMsOf,
+      error: null,
+    });
   }
 
   /** A nil array is the reply of one that has timed out. */
@@ -169,9 +183,10 @@ class LogReplay extends StateMachine {
       if (commandOf(call.args).group !== "raft" && reply !== "*-1\r\n") this.#add("write", [call], reply);
   }
 
-  #add(kind: Execution["kind"], calls, reply: string, clockMs: number = this.keyspace.clockMs): void {
+  #add(kind: Execution["kind"], calls, reply: string): void {
+    const { clockMs } = this.keyspace;
     const error = reply.startsWith("-") ? reply.slice(1, -2) : null;
-    this.#executions.push({ kind, calls, atMs: this.#atMs, clockMs, error });
+    this.#executions.push({ kind, calls, atMs: this.#atMs, clockMsOf: () => clockMs, error });
   }
 }
 

@@ -40,6 +40,7 @@ class History {
   readonly #mover: MoveMaker;
   readonly #slots: readonly number[];
   readonly #gatewayCount: number;
+  readonly #timeouts: Record<string, string>;
   /** Clients connect to nodes too. */
   readonly #usesNodes: boolean;
   readonly #counts: Record<string, number> = {};
@@ -51,11 +52,18 @@ class History {
     do this.#swarm = drawSwarm(random.uint32());
     while (this.#swarm.electionTimeoutMs > electionTimeoutMsMax);
     const { connectionTimeoutMs, electionTimeoutMs, responseTimeoutMs } = this.#swarm;
+    const isPatient = chance(random, 60);
+    this.#timeouts = isPatient
+      ? patientSettings
+      : {
+          "leader-wait-timeout": pick(random, ["100", "500"]),
+          "proxy-response-timeout": pick(random, ["1000", "4000"]),
+        };
     const shards = pick(random, [1, 1, 1, 2, 2, 3]);
     const modes = [{ "follower-mode": "standalone" }, { standalone: "yes" }];
     const settings = {
       ...this.#swarm.settings,
-      ...patientSettings,
+      ...this.#timeouts,
       ...pick(random, shards === 1 ? [...modes, { "follower-proxy": "yes" }] : modes),
       "script-max-steps": "10000000",
     };
@@ -69,7 +77,7 @@ class History {
     whole.network.clientTap = null;
     this.#commitTimes = new CommitTimes(whole);
     const noticeMs = 3 * responseTimeoutMs + 3 * electionTimeoutMs + connectionTimeoutMs;
-    this.#causes = new Causes({ aftermathMs: noticeMs, noticeMs });
+    this.#causes = new Causes({ aftermathMs: noticeMs, noticeMs, isPatient });
     const source = new CallSource(random, shards > 1);
     this.#slots = [...new Set(source.keys.map((key) => keySlot(key)))];
     this.#mover = new MoveMaker(this.#world.shards, this.#newRandom(), this.#slots);
@@ -130,7 +138,7 @@ class History {
     // All nodes know the owners and the levels of all shards then.
     if (shards.length > 1) this.#world.migrate("last", shards.length - 1);
     for (let left = this.#gatewayCount; left > 0; left--)
-      this.#world.addGateway({ seeds: pick(random, shards).machines, settings: patientSettings });
+      this.#world.addGateway({ seeds: pick(random, shards).machines, settings: this.#timeouts });
     whole.network.character = this.#swarm.network;
     for (const machine of whole.machines) machine.diskSpeed = this.#swarm.diskSpeed;
   }

@@ -69,6 +69,10 @@ export function signatureOf(given: Args, dbIndex: number): string | null {
   return JSON.stringify([command.group === "pubsub" ? 0 : dbIndex, ...texts]);
 }
 
+export function keysIn(args: Args): string[] {
+  return keysOf(commandOf(args), args).map((at) => args[at]);
+}
+
 export function signaturesOf({ calls, dbIndex }: Pick<Operation, "calls" | "dbIndex">): string[] {
   return calls.flatMap((args) => signatureOf(args, dbIndex) ?? []);
 }

@@ -12,10 +12,12 @@ import {
   signatureOf,
   signaturesOf,
 } from "./operation.ts";
+import { type InnerCall } from "../../../src/engine/transactions/codec.ts";
 
 /** One step of the specification. */
 export interface Write {
   readonly execution: Execution;
+  readonly clockMs: number;
   /** Null unless a client has sent it. */
   readonly operation: Operation | null;
   /** For a command that may find nothing, and so may be executed several times: its arguments in this execution. Otherwise null. */
@@ -36,25 +38,30 @@ export function writesOf(executions: readonly Execution[], connections: readonly
   const writes: Write[] = [];
   const lastWrites = new Map<Operation, Write>();
   for (const execution of executions) {
-    const { atMs, calls, kind } = execution;
-    if (kind !== "write") writes.push({ execution, operation: null, attempt: null, isHeard: false });
-    const sent = new Map<Operation, Args>();
-    for (const { args, dbIndex } of kind === "write" ? calls : [])
+    const { atMs, calls, clockMsOf, kind } = execution;
+    if (kind !== "write")
+      writes.push({ execution, clockMs: clockMsOf(), operation: null, attempt: null, isHeard: false });
+    const sent = new Map<Operation, InnerCall>();
+    for (const call of kind === "write" ? calls : [])
       sent.set(
-        bySignature.get(signatureOf(args, dbIndex))?.findLast(({ sentMs }) => sentMs < atMs),
-        args,
+        bySignature.get(signatureOf(call.args, call.dbIndex))?.findLast(({ sentMs }) => sentMs < atMs),
+        call,
       );
-    for (const [operation, args] of sent) {
+    for (const [operation, call] of sent) {
       if (operation === undefined || !isOutcomeOf(execution, operation)) continue;
-      const attempt =
-        operation.kind === "command" && commandOf(operation.calls[0]).findsNothing !== undefined
-          ? args
-          : null;
-      if (lastWrites.has(operation) && attempt === null)
+      const mayRepeat =
+        operation.kind === "command" && commandOf(operation.calls[0]).findsNothing !== undefined;
+      if (lastWrites.has(operation) && !mayRepeat)
         throw new Error(
           `executed at ${lastWrites.get(operation).execution.atMs} and ${atMs}: ${describeOperation(operation)}`,
         );
-      writes.push({ execution, operation, attempt, isHeard: false });
+      writes.push({
+        execution,
+        clockMs: clockMsOf(call),
+        operation,
+        attempt: mayRepeat ? call.args : null,
+        isHeard: false,
+      });
       lastWrites.set(operation, writes.at(-1));
     }
   }

@@ -19,12 +19,11 @@ import {
   type Operation,
   timeoutMsOf,
   commandOf,
-  signatureOf,
-  signaturesOf,
 } from "./operation.ts";
 import { dataOf, isSameReply, Specification, type Watched } from "./specification.ts";
 import type { Write } from "./write-order.ts";
 import { type InnerCall } from "../../../src/engine/transactions/codec.ts";
+import { type ReplyValue } from "../../../src/resp/reply-parser.ts";
 
 export interface CheckedRun {
   readonly connections: readonly Connection[];
@@ -62,7 +61,7 @@ export class Checker {
   /** By their texts: the writes that have published them. */
   readonly #publishers = new Map<string, Operation>();
   /** The executions that have taken elements which no client has got, and which are not put back yet. */
-  readonly #taken: Write[] = [];
+  readonly #taken: (Write & { reply: ReplyValue })[] = [];
   #state = 0;
 
   constructor(run: CheckedRun) {
@@ -198,7 +197,7 @@ export class Checker {
     for (const [channel, text] of specification.published)
       this.#published.push({ channel, text, publisher: operation });
     if (!isHeard && attempt !== null && expected.kind !== "nil" && expected.kind !== "error")
-      this.#taken.push(write);
+      this.#taken.push({ ...write, reply: expected });
     if (!isHeard) return;
     cursor.openWatch = null;
     if (!isSameReply(operation, expected, operation.reply))
@@ -206,8 +205,10 @@ export class Checker {
   }
 
   #requeue({ args, dbIndex }: InnerCall): void {
-    const signature = signatureOf(args.slice(2 + Number(args[1])), dbIndex);
-    const at = this.#taken.findLastIndex(({ operation }) => signaturesOf(operation).includes(signature));
+    const at = this.#taken.findLastIndex(
+      ({ operation, reply }) =>
+        operation.dbIndex === dbIndex && textOf(reply.items?.[0] ?? reply) === args[2],
+    );
     if (at < 0) throw new Error(`${args.join(" ")} puts back what no client has missed`);
     this.#taken.splice(at, 1);
     this.#specification.call(args, dbIndex);

@@ -156,9 +156,11 @@ export class Client {
       this.#do(pick(this.#random, this.#actions));
   }
 
-  /** A worker mostly repeats its command. */
+  /** A worker repeats its command for as long as that takes elements or finds none. */
   #sendPop(): void {
-    if (chance(this.#random, 10)) this.#pop = null;
+    const reply = this.#connection.operations.at(-1)?.reply;
+    if (chance(this.#random, reply?.kind === "nil" ? 2 : reply?.kind === "error" ? 100 : 15))
+      this.#pop = null;
     for (let left = 50; left > 0 && this.#pop === null; left--) {
       const args = this.#nextCall();
       if (commandOf(args).findsNothing !== undefined) this.#pop = args;

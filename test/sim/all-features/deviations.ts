@@ -44,6 +44,7 @@ interface Row {
 
 const outOfMemory = /^(EXECABORT .*)?OOM /;
 const outage = /^(EXECABORT .*)?(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN) /;
+const givenUpRead = /^ERR Two leaders were lost/;
 const stoppedScript = /^(EXECABORT .*)?ERR Script stopped after \d+ steps/;
 
 export const acceptedDeviations: readonly Row[] = [
@@ -64,14 +65,20 @@ export const acceptedDeviations: readonly Row[] = [
   },
   {
     deviation: "error",
-    cause: "A failure or a migration outlasts `leader-wait-timeout` or `proxy-response-timeout`.",
+    cause:
+      "A failure, a migration or a shortage of memory outlasts `leader-wait-timeout` or `proxy-response-timeout`.",
     holds: ({ error, had, isPatient }) =>
-      outage.test(error) && !isPatient && (had("server") || had("migration")),
+      outage.test(error) && !isPatient && (had("server") || had("migration") || had("memory")),
   },
   {
     deviation: "closed connection",
     cause: "A failure outlasts those timeouts, and the outcome of a write is unknown.",
     holds: ({ had, isPatient }) => !isPatient && had("server"),
+  },
+  {
+    deviation: "error",
+    cause: "Two leaders are lost during one read, which may have ended them.",
+    holds: ({ error, had }) => givenUpRead.test(error) && had("server"),
   },
   {
     deviation: "error",
@@ -107,7 +114,9 @@ export const acceptedDeviations: readonly Row[] = [
 
 /** Whether it is an error that the specification never gives. */
 export function isDeviating(error: string | null): boolean {
-  return error !== null && [outOfMemory, outage, stoppedScript].some((pattern) => pattern.test(error));
+  return (
+    error !== null && [outOfMemory, outage, stoppedScript, givenUpRead].some((pattern) => pattern.test(error))
+  );
 }
 
 /** Such a write may take effect at any later time. */

@@ -24,8 +24,8 @@ export interface Execution {
   readonly atMs: number;
   /** The time at which a call has run. */
   readonly clockMsOf: (call?: InnerCall) => number;
-  /** Its reply if that is an error; otherwise null. */
-  readonly error: string | null;
+  /** Its reply if that is an error; otherwise null. Undefined for the calls of a pipeline, of which each may be refused. */
+  readonly error: string | null | undefined;
 }
 
 /** Has to watch the world from its start. */
@@ -173,7 +173,7 @@ class LogReplay extends StateMachine {
       calls: calls ?? checked,
       atMs: this.#atMs,
       clockMsOf,
-      error: null,
+      error: calls === undefined ? null : undefined,
     });
   }
 

@@ -4,7 +4,7 @@ import type { SeededRandom } from "../../../src/base/random.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import type { GatewayWorld } from "../gateways/gateway-world.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
-import { ToleratedFaults } from "../gateways/tolerated-faults.ts";
+import { ToleratedFaults, toleratedKinds } from "../gateways/tolerated-faults.ts";
 import type { MoveMaker } from "../shards/move-maker.ts";
 import type { Audience } from "./client.ts";
 import type { CauseKind, Causes } from "./deviations.ts";
@@ -24,7 +24,9 @@ export interface FaultsOptions {
 
 const megabyte = 2 ** 20;
 const machineBytes = 512 * megabyte;
-const idleMsMax = 16_000;
+/** Links count as idle after 10 s. */
+const idleTimesMs = [3000, 13_000, 13_000];
+const stallMsMax = 2500;
 const restLimitMs = 60_000;
 
 export class Faults {
@@ -63,12 +65,26 @@ export class Faults {
       const ends = [this.#begin("server", host), ...(isLost ? [this.#begin("loss", host)] : [])];
       return () => ends.forEach((end) => end());
     };
+    const percent = pick(random, [15, 40, 100]);
+    const usable = toleratedKinds.filter(
+      (kind) => world.gateways.length > 0 || !kind.startsWith("cut-gateway"),
+    );
+    const kinds = [pick(random, usable), ...usable.filter(() => chance(random, percent))];
     const { time } = world.whole;
     const markMessages =
       (untilMs = time.nowMs + 3 * electionTimeoutMs) =>
       () =>
         time.nowMs > untilMs;
-    return new ToleratedFaults({ world, shard, random, electionTimeoutMs, counts, struck, markMessages });
+    return new ToleratedFaults({
+      world,
+      shard,
+      random,
+      electionTimeoutMs,
+      counts,
+      kinds,
+      struck,
+      markMessages,
+    });
   }
 
   *#migrate(): Steps {
@@ -113,12 +129,12 @@ export class Faults {
 
   /** All its links stall, and then deliver what was sent. */
   *#stallGateway(): Steps {
-    const { electionTimeoutMs, random, world } = this.#options;
+    const { random, world } = this.#options;
     const gateway = pick(random, world.gateways);
     this.#record("gateway-stalled", gateway.name);
     const end = this.#begin("loss", gateway.name);
     const heal = world.cut(gateway, world.whole.machines);
-    yield random.below(5 * electionTimeoutMs);
+    yield random.below(stallMsMax);
     heal();
     end();
   }
@@ -128,7 +144,7 @@ export class Faults {
     const { audience, random, world } = this.#options;
     this.#record("idle", "");
     audience.isPaused = true;
-    world.whole.run(random.below(idleMsMax));
+    world.whole.run(pick(random, idleTimesMs));
     audience.isPaused = false;
   }
 
@@ -136,17 +152,21 @@ export class Faults {
   #freeze(forMs: number): void {
     const { audience, random, world } = this.#options;
     const { gateways, shards, whole } = world;
-    const victim = pick(random, [
+    const hosts = [
       ...gateways,
       ...whole.machines.filter((each) => shards.every(({ leader }) => leader !== each)),
-    ]);
+    ];
+    const used = audience.connections.flatMap(({ endedMs, target }) =>
+      hosts.filter(({ name }) => name === target && endedMs === Infinity),
+    );
+    const victim = pick(random, used.length > 0 ? used : hosts);
     const isGateway = gateways.includes(victim);
     this.#record("frozen-for-good", victim.name);
     const ends = [this.#begin("loss", victim.name), this.#begin("server", victim.name)];
     if (isGateway) victim.freeze();
     else victim.process.standStill(restLimitMs);
     audience.isPaused = true;
-    whole.run(random.below(2) * 2 * forMs);
+    whole.run(pick(random, [0, 2 * forMs, 2 * forMs]));
     audience.isPaused = false;
     whole.run(forMs / 2);
     victim.kill();

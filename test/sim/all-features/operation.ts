@@ -85,9 +85,15 @@ export function timeoutMsOf({ calls, kind }: Pick<Operation, "calls" | "kind">):
   return Number(calls[0][at]) * unitMs || Infinity;
 }
 
-/** The text of its error reply; null if it has another reply, or none. */
-export function errorOf({ reply }: Operation): string | null {
-  return reply?.kind === "error" ? reply.text : null;
+/** The text of its error reply; null if it has another reply, or none. In a transaction that only reads, each command can get OOM. */
+export function errorOf(operation: Operation): string | null {
+  const { kind, reply } = operation;
+  if (reply?.kind === "error") return reply.text;
+  const refused =
+    kind === "transaction"
+      ? reply?.items?.find((item) => item.kind === "error" && item.text.startsWith("OOM "))
+      : null;
+  return refused != null && signaturesOf(operation).length === 0 ? refused.text : null;
 }
 
 export function describeOperation(operation: Operation): string {

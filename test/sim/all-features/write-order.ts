@@ -82,5 +82,6 @@ export function writesOf(executions: readonly Execution[], connections: readonly
 
 /** An error in the log may be a refusal after which the operation was sent again. Only a script's own error can follow an effect. */
 function isOutcomeOf({ error }: Execution, operation: Operation): boolean {
+  if (error === undefined) return !isDeviating(errorOf(operation)) || hasUnknownOutcome(operation);
   return error === null || (error === errorOf(operation) && !isDeviating(error));
 }

@@ -17,6 +17,8 @@ export interface ToleratedFaultsOptions {
   readonly electionTimeoutMs: number;
   /** As `MessageTrial.mark`. */
   readonly markMessages: () => () => boolean;
+  /** Those to draw from; by default all with one step. */
+  readonly kinds?: readonly Kind[];
   /** Faults by kind, to which these are added. */
   readonly counts: Record<string, number>;
   /** Is called when a fault begins, and its result when the shard has caught up. `isLost`: the server's clients lose it. */
@@ -28,7 +30,11 @@ const serverFaults = [...lossFaults, "isolate", "isolate-one-way", "cut-one-peer
 const linkFaults = ["cut-gateway", "cut-gateway-from-two", "break-link", "tear-link", "forget-link"] as const;
 const kinds = [...serverFaults, "kill", ...linkFaults, "snapshot"] as const;
 
-type Kind = (typeof kinds)[number];
+/** These have two steps. */
+const successiveFaults = ["depose", "mute-and-kill"] as const;
+export const toleratedKinds = [...kinds, ...successiveFaults, ...successiveFaults] as const;
+
+type Kind = (typeof toleratedKinds)[number];
 
 export class ToleratedFaults {
   /** Whether the last fault is over, and its server has caught up. */
@@ -57,13 +63,13 @@ export class ToleratedFaults {
       yield random.below(electionTimeoutMs);
       if (!this.#isStriking) break;
       const victim = (random.below(3) > 0 ? shard.leader : undefined) ?? this.#pick(shard.machines);
-      const kind = this.#pick(hasGateways ? kinds : kinds.filter((each) => !each.startsWith("cut-gateway")));
+      const kind = this.#pick(this.#options.kinds ?? kinds);
       // The gateway then depends on the third server.
       const isCombined = serverFaults.some((each) => each === kind) && random.below(4) === 0 && hasGateways;
       const heal = isCombined ? this.#cutGateway([this.#pick(this.#peersOf(victim))]) : null;
       if (isCombined) yield random.below(electionTimeoutMs);
       this.#record(kind, victim);
-      const ended = struck?.(victim.name, lossFaults.includes(kind));
+      const ended = struck?.(victim.name, [...lossFaults, ...successiveFaults].includes(kind));
       yield* this.#strike(kind, victim);
       heal?.();
       yield* this.#catchUp();
@@ -93,6 +99,19 @@ export class ToleratedFaults {
       case "freeze":
         victim.process!.standStill(forMs);
         return yield forMs;
+      case "depose": {
+        // It continues as the leader of an old term, and does not hear of the new one.
+        const heal = world.cut(victim, peers);
+        victim.process!.standStill(3 * electionTimeoutMs);
+        return yield* lasting(3 * electionTimeoutMs + 2 * forMs, heal);
+      }
+      case "mute-and-kill": {
+        const heals = world.gateways.map(({ name }) => network.cut(victim.name, name));
+        yield random.below(electionTimeoutMs);
+        victim.cutPower();
+        for (const heal of heals) heal();
+        return yield* restart(victim, forMs);
+      }
       case "isolate":
         return yield* lasting(
           forMs,

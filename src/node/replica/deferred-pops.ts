@@ -1,9 +1,9 @@
 // Keeps the pops of idle workers out of a leader's log. A write that finds nothing to take (`DataCommand.findsNothing`) is deferred, and runs
 // as a read instead. Until it is answered it has had no effect, so it can still be logged at any time:
 //
-//   submitted ──► the earlier writes are applied ──► runs as a read ──► answered, after a round of heartbeats
-//       │                     │                            └──────────► blocked on this node alone, like XREAD (read-timeouts.ts)
-//       └─────────────────────┴────────────────────────────────┴──────► logged, before a write that may use its keys
+//   submitted ──► confirmed, and earlier writes applied ──► runs as a read ──► answered
+//       │                     │                                   └──────────► blocked on this node alone, like XREAD (read-timeouts.ts)
+//       └─────────────────────┴───────────────────────────────────────┴──────► logged, before a write that may use its keys
 //
 // So the log has every blocked client before the write that serves it, in the order of arrival. docs/internals/safety.md has the argument.
 
@@ -192,8 +192,6 @@ export class DeferredPops {
     const { args, command, origin, requester } = request;
     const keys = keysOf(command, args).map((at) => args[at]!);
     const pop = new DeferredPop(request, keys);
-    // A blocking one is confirmed when its time is up.
-    if (command.waits?.(args) === true) pop.round = 0;
     readBegan(requester);
     this.#pops.add(pop);
     this.#new.add(pop);

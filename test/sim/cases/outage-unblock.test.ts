@@ -103,8 +103,9 @@ test("CLIENT UNBLOCK of a command that may have taken an element waits for the o
   const { world, leader, followers } = threeNodes();
   new Talk(world, leader.name).ask("LPUSH full job", "XGROUP CREATE s g $ MKSTREAM");
   const reading = new Worker(world, leader, "XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
+  const waiting = new Worker(world, leader, "BRPOP empty 0");
   for (const machine of followers) machine.kill();
-  const [waiting, taking] = ["BRPOP empty 0", "BRPOP full 0"].map((line) => new Worker(world, leader, line));
+  const taking = new Worker(world, leader, "BRPOP full 0");
   const workers = [reading, taking];
   // A write to its key puts the pop into the log.
   new Talk(world, leader.name).send("DEL empty");

@@ -9,6 +9,7 @@ import type { ShardId } from "../../shard-state/slot-table.ts";
 import { decoded, type Session } from "./session.ts";
 
 const renewalsPerElectionTimeout = { first: 4, most: 256 } as const;
+const openRenewalsMax = 256;
 /** For this many bytes of its PREPARE or COMMIT, a shard may be silent for another `election-timeout`. */
 const bytesPerElectionTimeout = 16 * 1024 * 1024;
 
@@ -27,8 +28,8 @@ interface Participant {
   isCommitting: boolean;
   /** When it got `args` or last answered, on the monotonic clock. */
   heardMs: number;
-  /** Cancels the renewal under way; null while there is none. */
-  cancel: (() => void) | null;
+  /** Each cancels a renewal that is under way. */
+  readonly open: Set<() => void>;
 }
 
 /** For one attempt, until `stop`. */
@@ -59,7 +60,7 @@ export class LockRenewal {
       args,
       isCommitting: false,
       heardMs: this.#session.clock.monotonicMs(),
-      cancel: null,
+      open: new Set(),
     });
   }
 
@@ -78,7 +79,7 @@ export class LockRenewal {
 
   stop(): void {
     this.#timer.cancel();
-    for (const { cancel } of this.#participants.values()) cancel?.();
+    for (const { open } of this.#participants.values()) for (const cancel of open) cancel();
   }
 
   #schedule(): Timer {
@@ -96,27 +97,29 @@ export class LockRenewal {
       return this.failed?.();
     }
     this.#timer = this.#schedule();
+    // On a slow line, the answer to the last renewal may wait behind the values of the PREPARE.
     for (const [shardId, participant] of this.#participants)
-      if (participant.cancel === null) this.#renew(shardId, participant);
+      if (participant.open.size < openRenewalsMax) this.#renew(shardId, participant);
   }
 
   /** Only a request that was sent can be late: this node itself may have stalled. */
-  #isSilent({ args, cancel, heardMs, isCommitting }: Participant): boolean {
+  #isSilent({ args, heardMs, isCommitting, open }: Participant): boolean {
     const { clock, config } = this.#session;
     const excess =
       (clock.monotonicMs() - heardMs) / config.get("election-timeout") - this.#pace.silentTimeoutsMax;
-    if ((cancel === null && !isCommitting) || excess < 0) return false;
+    if ((open.size === 0 && !isCommitting) || excess < 0) return false;
     return excess >= args.reduce((sum, { length }) => sum + length, 0) / bytesPerElectionTimeout;
   }
 
   #renew(shardId: ShardId, participant: Participant): void {
     const { calls, clock } = this.#session;
-    participant.cancel = calls.ask({ shardId, args: renewArgs(this.#id), isRepeatable: true }, (answer) => {
+    const cancel = calls.ask({ shardId, args: renewArgs(this.#id), isRepeatable: true }, (answer) => {
       const outcome = decoded(answer, readOutcome)?.outcome;
-      participant.cancel = null;
+      participant.open.delete(cancel);
       if (outcome !== undefined && !participant.isCommitting) participant.heardMs = clock.monotonicMs();
       if (outcome === "aborted" && this.failed !== null) this.aborted();
       if (outcome === undefined || outcome === "aborted") this.failed?.();
     });
+    participant.open.add(cancel);
   }
 }

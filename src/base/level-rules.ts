@@ -280,6 +280,10 @@ export const ruleLevels = {
   undoesOperations: 20,
   /** A follower's acknowledgements tell whether its values can move to a tier. */
   reportsTier: 20,
+  /** The sender of a pop that was answered without the log acknowledges the reply, and the client's later writes wait for that. */
+  acknowledgesPops: 20,
+  /** An XREADGROUP that finds nothing is no change for WATCH. */
+  watchIgnoresPolls: 20,
   /** A forwarding link adapts to the memory of its receiver, which may pause a large reply although the leader is short of memory. */
   passesLargeReplies: 20,
   /** A forwarded request and its log entry may state the largest reply that the sender can hold. */

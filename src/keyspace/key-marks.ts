@@ -1,7 +1,10 @@
 // Whether a key has changed since an earlier moment, also if it is missing at both. WATCH, cross-shard reads and client tracking ask that.
 
+import type { Database } from "./database.ts";
+import type { KeyEntry } from "./key-entry.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { RemovedKeys } from "./removed-keys.ts";
+import { deferredBytes } from "./savepoint/savepoint.ts";
 
 /** The state of a key at one moment. It means the same on every replica of the shard, and nothing on another shard. */
 export interface KeyMark {
@@ -28,4 +31,29 @@ export function mayHaveChanged(keyspace: Keyspace, dbIndex: number, key: string,
   // It may have expired without being freed yet.
   const storedVersion = database.peekStored(key)?.version ?? 0;
   return storedVersion > revision || removedKeys.mayHaveExistedAfter(dbIndex, key, revision);
+}
+
+/** As `mayHaveChanged`, without the changes of `changeUnwatched`. */
+export function mayHaveChangedForWatch(
+  keyspace: Keyspace,
+  dbIndex: number,
+  key: string,
+  mark: KeyMark,
+): boolean {
+  if (!mayHaveChanged(keyspace, dbIndex, key, mark)) return false;
+  const { removedKeys, revision } = keyspace;
+  const live = mark.exists && mark.revision <= revision ? keyspace.db(dbIndex).peek(key, true) : undefined;
+  if (live === undefined || removedKeys === null || removedKeys.mayBeSwappedAfter(dbIndex, mark.revision))
+    return true;
+  return !removedKeys.hasOnlyIgnoredAfter(dbIndex, key, live.version, mark.revision);
+}
+
+/** As `Database.changed`, for a change that no transaction can depend on, such as the seen-time of a consumer. */
+export function changeUnwatched(keyspace: Keyspace, database: Database, entry: KeyEntry): void {
+  const fromVersion = entry.version;
+  database.changed(entry);
+  if (!keyspace.rules.watchIgnoresPolls) return;
+  const { key, version } = entry;
+  if (keyspace.savepoint !== null) keyspace.savepoint.heldBytes += deferredBytes + key.length;
+  keyspace.whenFinal(() => keyspace.removedKeys?.addIgnored(database.index, key, fromVersion, version));
 }

@@ -5,6 +5,8 @@
 // It is a set-associative table of name hashes, 1.5 MB at most. A full bucket drops its lowest version, and then answers "may have existed"
 // for every revision below all its versions. That happens to fewer than 1.5 % of the names until 50,000 other keys were both created and removed.
 //
+// It also has the keys whose latest changes WATCH ignores: the version before those under the key's name, and the newest under another hash.
+//
 // The hash function and the constants decide the results of log entries: changing one needs a feature level.
 
 import { byteAt, type ByteString } from "../base/byte-range.ts";
@@ -55,6 +57,25 @@ export class RemovedKeys {
   /** Keys of the database that were created up to `revision` have been removed without being recorded. */
   addUnknown(dbIndex: number, revision: number): void {
     this.#unknownUpTo[dbIndex] = Math.max(this.#unknownUpTo[dbIndex]!, revision);
+  }
+
+  /** The key has gone from one version to the next by a change that WATCH ignores. */
+  addIgnored(dbIndex: number, key: string, fromVersion: number, version: number): void {
+    if (!this.#isIgnored(dbIndex, key, fromVersion)) this.add(dbIndex, key, fromVersion);
+    this.#put(hashOfName(~dbIndex, key), version);
+  }
+
+  /** Whether the key, which has `version` now, has surely had only such changes after `revision`. */
+  hasOnlyIgnoredAfter(dbIndex: number, key: string, version: number, revision: number): boolean {
+    return this.#isIgnored(dbIndex, key, version) && !this.mayHaveExistedAfter(dbIndex, key, revision);
+  }
+
+  #isIgnored(dbIndex: number, key: string, version: number): boolean {
+    const hash = hashOfName(~dbIndex, key);
+    const first = this.#firstPlaceOf(hash);
+    for (let place = first; place < first + ways; place++)
+      if (this.#hashes[place] === hash && this.#versions[place] === version) return true;
+    return false;
   }
 
   swapped(dbIndex: number, revision: number): void {

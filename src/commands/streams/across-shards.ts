@@ -7,6 +7,7 @@ import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import { firstErrorOrFirst, type Layout, type Split, stepAt } from "../../engine/slots/splits.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import { parseId } from "./ids.ts";
+import { withoutClaim } from "./read-arguments.ts";
 
 /** XREAD and XREADGROUP, one stream at a time. */
 export function readingStreams(call: FoundCall, layout: Layout): Split {
@@ -15,11 +16,18 @@ export function readingStreams(call: FoundCall, layout: Layout): Split {
   const options = args.slice(0, positions[0]);
   // An ID is missing, which the first stream's shard says.
   const isUnbalanced = (args.length - options.length) % 2 !== 0;
+  // CLAIM no longer counts from the first stream on whose history is read.
+  const historyAt = positions.find((at) => args[at + positions.length] !== ">") ?? Infinity;
+  const laterOptions = command.flags.includes("write") ? withoutClaim(options) : options;
   return {
     steps: (isUnbalanced ? positions.slice(0, 1) : positions).map((at) => {
       // Three words are an odd number too, and satisfy the arity.
       const ids = isUnbalanced ? [args[at]!, args[at]!] : [args[at + positions.length]!];
-      return stepAt(call, layout, args[at]!, [...options, args[at]!, ...ids]);
+      return stepAt(call, layout, args[at]!, [
+        ...(at > historyAt ? laterOptions : options),
+        args[at]!,
+        ...ids,
+      ]);
     }),
     merge(replies) {
       const found = replies.filter((reply) => !isNilReply(reply));

@@ -105,7 +105,14 @@ export function placeOfStreams(args: readonly string[]): number {
   return placeOf("streams", args);
 }
 
-function placeOf(word: "block" | "streams", args: readonly string[]): number {
+/** An invalid CLAIM stays, so that the call is still refused. */
+export function withoutClaim(args: readonly string[]): readonly string[] {
+  const at = placeOf("claim", args);
+  const isValid = at >= 0 && (parseInteger(args[at + 1] ?? "") ?? -1) >= 0;
+  return isValid ? withoutClaim(args.toSpliced(at, 2)) : args;
+}
+
+function placeOf(word: "block" | "claim" | "streams", args: readonly string[]): number {
   for (let at = 1; at < args.length; at++) {
     const option = args[at]?.toLowerCase();
     if (option === word) return at;

@@ -52,6 +52,7 @@ import {
   readReadOptions,
 } from "./read-arguments.ts";
 import { addClaims, addGroupPosition } from "./stream-effects.ts";
+import { changeUnwatched } from "../../keyspace/key-marks.ts";
 
 const xread = dataCommand({
   name: "xread",
@@ -167,7 +168,9 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
     // Redis looks the key up again, and counts that.
     const entry = readCollection(context, key, StreamValue);
     if (entry === undefined || entry === null) continue;
-    const consumer = consumerOf(context, key, group, options.group?.consumer ?? "");
+    const name = options.group?.consumer ?? "";
+    const isNewConsumer = group.consumers.find({ name }) === undefined;
+    const consumer = consumerOf(context, key, group, name);
     const isHistory = compareIds(lastId, maxStreamId) !== 0;
     const to = { stream: entry.value, group, consumer };
     // As in Redis, CLAIM no longer counts from the first stream on whose history is read.
@@ -182,7 +185,9 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
     if (isHistory) entries = deliverAgain(context, to, lastId, options.count);
     else if (claimIdleMs === null) entries = deliver(context, to, limited);
     else entries = claimAndDeliver(context, to, limited, claimIdleMs);
-    if (isHistory || entries.length > 0 || context.retriedId === 0) context.db.changed(entry);
+    if (isHistory || entries.length > 0 || (isNewConsumer && context.retriedId === 0))
+      context.db.changed(entry);
+    else if (context.retriedId === 0) changeUnwatched(context.keyspace, context.db, entry);
     noteReply(context, entries.length * meanEntryBytes(entry.value));
     if (isHistory || entries.length > 0) found.push({ key, entries });
     if (!context.effects.isOn) continue;

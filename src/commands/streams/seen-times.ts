@@ -11,6 +11,7 @@ import type { StreamConsumer, StreamGroup } from "../../values/stream/stream-gro
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import type { Value } from "../../values/value.ts";
 import { holds } from "../typed-entry.ts";
+import { changeUnwatched } from "../../keyspace/key-marks.ts";
 
 /** When a consumer of the stream `key` last asked for something. Before a logged command, the leader has logged what it knows. */
 export function seenMsOf(
@@ -61,7 +62,7 @@ export const seenCommand = dataCommand({
   internal: true,
   keys: ["RW update"],
   syntax: "key group consumer unix-time-milliseconds:unix-time",
-  run({ db, nowMs, reply }, [, key = "", group = "", name = "", time = ""]) {
+  run({ db, keyspace, nowMs, reply }, [, key = "", group = "", name = "", time = ""]) {
     const seenMs = parseSafeInteger(time);
     if (seenMs === null) return reply.error(errors.notAnInteger);
     const entry = db.find(key);
@@ -70,7 +71,7 @@ export const seenCommand = dataCommand({
     if (consumer === undefined || consumer.seenMs >= seenMs) return reply.integer(0);
     // RAFT.RESET_TIME may have set the clock back.
     consumer.seenMs = Math.min(seenMs, nowMs);
-    db.changed(entry);
+    changeUnwatched(keyspace, db, entry);
     reply.integer(1);
   },
 });

@@ -4,7 +4,7 @@
 //   revision:exists:slot epoch:pin epoch   from feature level 15 on. The epochs tie it to the shard that has made it.
 //   version                                below that level; 0 for a missing key, which says nothing about the time in between
 
-import { markOf, mayHaveChanged } from "../../keyspace/key-marks.ts";
+import { markOf, mayHaveChangedForWatch } from "../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { isPinned, slotOfKey } from "../../shard-state/pins.ts";
 import type { NamedKey } from "../slots/text-lists.ts";
@@ -46,7 +46,10 @@ export function hasChanged(keyspace: Keyspace, { dbIndex, key, token }: WatchedK
   const [, revision, exists, epochs] = /^(\d+):([01]):(.*)$/.exec(token) ?? [];
   if (epochs === undefined) return String(keyspace.db(dbIndex).peek(key)?.version ?? 0) !== token;
   if (!keyspace.rules.recordsRemovedKeys || epochs !== epochsOf(keyspace, { dbIndex, key })) return true;
-  return mayHaveChanged(keyspace, dbIndex, key, { revision: Number(revision), exists: exists === "1" });
+  return mayHaveChangedForWatch(keyspace, dbIndex, key, {
+    revision: Number(revision),
+    exists: exists === "1",
+  });
 }
 
 function epochsOf({ pins, shard }: Keyspace, { dbIndex, key }: NamedKey): string {

@@ -121,7 +121,11 @@ export class ProxyTarget {
 
   /** Answers what was held for longer than `limitMs`. A command in a lock queue that advances must not time out, or it would lose its place. */
   checkHeld(limitMs: number): void {
-    for (const [{ sender }, clients] of this.#sessions) if (clients.checkHeld(limitMs)) sender.sayBusy();
+    for (const [{ sender }, clients] of this.#sessions) {
+      if (clients.checkHeld(limitMs)) sender.sayBusy();
+      // The death of a process must be noticed before its blocked clients take elements.
+      if (clients.hasOpenRequests) sender.wake();
+    }
   }
 
   #clientsOf(session: TargetSession): SessionClients {
@@ -211,7 +215,7 @@ class ProxiedClient implements Requester, Recipient {
   /** Its last request is a query, which may be answered after any later one. */
   #endsWithQuery = false;
   #refusing = false;
-  /** The reads that were reported as `unlogged`, and whose replies the gateway has not acknowledged. */
+  /** The requests that were reported as `unlogged`, and whose replies the sender has not acknowledged. */
   #unloggedCount = 0;
   /** Its newest request, if that was deferred. */
   #pop: Request | null = null;
@@ -280,6 +284,8 @@ class ProxiedClient implements Requester, Recipient {
     if (rest === undefined) this.#keep(request, bytes);
     if (!this.#closed) {
       this.#sendReport(request.forwardedId, request);
+      if (request.isDeferred && this.#session.sender.rules.acknowledgesPops)
+        this.#awaitReceipt(request.forwardedId);
       sentReply.requestId = request.forwardedId;
       sentReply.tookMs = this.#session.gateway === undefined ? undefined : request.tookMs;
       if (rest !== undefined) this.#respond({ ...sentReply, bytes: noBytes, rest });
@@ -440,6 +446,7 @@ class ProxiedClient implements Requester, Recipient {
     if (item.dbIndex >= databaseCount) return this.#answerError(item, errors.databaseOutOfRange);
     const admitted = this.#session.gateway?.admit(item, found) ?? item;
     if (typeof admitted === "string") return this.#answerError(item, admitted);
+    if (found.isWrite && this.#unloggedCount > 0) return false;
     if (this.#session.gateway !== undefined && !this.#mayFollowReads(item, found)) return false;
     // Admission copies it into the log entry.
     this.reply.protocol = item.protocol;
@@ -449,16 +456,19 @@ class ProxiedClient implements Requester, Recipient {
     const outcome = this.#admit(item, found, request);
     if (outcome !== null || !submit(this.#options, request)) return (request.release(), outcome === true);
     this.#pop = request.isDeferred ? request : null;
-    if (wantsLog && logged === null && this.#session.sender.rules.logsReadsByCost) {
-      this.#unloggedCount++;
-      this.#respond({ kind: "unlogged", requestId: item.requestId });
-    }
+    if (wantsLog && logged === null && this.#session.sender.rules.logsReadsByCost)
+      this.#awaitReceipt(item.requestId);
     return true;
+  }
+
+  /** No replica keeps the reply, so the client's later writes wait until it has arrived. */
+  #awaitReceipt(requestId: number): void {
+    this.#unloggedCount++;
+    this.#respond({ kind: "unlogged", requestId });
   }
 
   /** False if a gateway's request has to wait for earlier ones. The reads that the gateway confirms have a queue of their own. */
   #mayFollowReads(item: ProxyRequest, { isWrite }: FoundCommand): boolean {
-    if (isWrite && this.#unloggedCount > 0) return false;
     const confirms = !isWrite && this.#session.gateway!.confirms(item);
     if (confirms !== this.confirmsReads ? pendingHere(this) > 0 : confirms && this.pendingWrites > 0)
       return false;

@@ -23,7 +23,7 @@ export interface ProxySession {
   readonly isOfOtherShard: boolean;
   readonly sender: Pick<
     ProxySender,
-    "breakLink" | "drop" | "isFullFor" | "queuedBytes" | "response" | "rules" | "sayBusy"
+    "breakLink" | "drop" | "isFullFor" | "queuedBytes" | "response" | "rules" | "sayBusy" | "wake"
   >;
 }
 

@@ -212,6 +212,11 @@ export class ProxySender {
     if (this.rules.reportsBusy) this.#link.send(frameType.busy, []);
   }
 
+  /** As `Link.wake`. */
+  wake(): void {
+    this.#link.wake();
+  }
+
   breakLink(reason: string): void {
     this.#link.breakSoon(reason);
   }

@@ -26,6 +26,7 @@ class Target {
   session: ProxySession = {
     ...{ from: 3, open: true, isOfOtherShard: false },
     sender: {
+      wake: () => undefined,
       response: (response) => this.responses.push(textOf(response)) > 0,
       drop: () => undefined,
       isFullFor: () => false,

@@ -22,7 +22,7 @@ export interface StreamedChangesOptions extends Pick<
   readonly clients: MessagingClients;
 }
 
-/** As on a node, a subscription or CLIENT TRACKING is confirmed after this at the latest. No message is lost by that. */
+/** CLIENT TRACKING is confirmed after this at the latest. Until the changes arrive, the client's keys are invalidated at once. */
 const confirmMsMax = 1000;
 
 /** One for each gateway. */
@@ -100,11 +100,10 @@ export class StreamedChanges implements MessageSource {
     );
     for (const kind of subscriptionKinds) this.#changed[kind].clear();
     const waiting = this.#subscribing.splice(0);
+    // A node sends only the messages that it knows to be wanted, so this waits for its answer or for the end of its link.
     const release = (): void => {
-      timer.cancel();
-      for (const done of waiting.splice(0)) clock.endOfTurn(done);
+      for (const done of waiting) clock.endOfTurn(done);
     };
-    const timer = clock.after(confirmMsMax, release);
     let openCount = 0;
     for (const stream of this.#streams)
       openCount += stream.tell(changed, () => --openCount === 0 && release());

@@ -113,6 +113,7 @@ export class Router {
     }
 
     if (command.scope === "local") return this.#runLocal(client, command, stringsOf(args));
+    if (command.group === "pubsub" && this.#catchUp.holdsPublisher(client)) return "waits";
     const finished = command.finishedByClientNode?.(stringsOf(args)) ?? null;
     if (finished === null) return this.#submit(client, found, args);
     return this.#substitute(client, { command, args: stringsOf(args) }, finished);

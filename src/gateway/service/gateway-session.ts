@@ -48,6 +48,7 @@ import { ProvenUsers } from "./proven-users.ts";
 import { PushedChanges, type PushedChangesOptions } from "./pushed-changes.ts";
 import { isCheapRead } from "./read-cost.ts";
 import type { Tickets } from "./tickets.ts";
+import { confirmMsMax } from "../../server/messaging/subscriber-reports.ts";
 
 export interface SessionEnvironment extends Pick<
   LinkEnvironment,
@@ -405,8 +406,8 @@ export class GatewaySession implements TargetSession {
   }
 
   /** The leader writes the counts to the log, as a node does for its own subscribers. */
-  #subscribe([all, kinds, ...words]: readonly string[], done: (isCounted: boolean) => void): void {
-    const { member, node } = this.#environment;
+  #subscribe([all, kinds, ...words]: readonly string[], answer: (isCounted: boolean) => void): void {
+    const { clock, member, node } = this.#environment;
     // The messages of earlier entries are not for the new subscribers.
     this.#flush();
     const { keyspace } = member.replica.stateMachine;
@@ -416,11 +417,18 @@ export class GatewaySession implements TargetSession {
       kinds === "all" ? subscriptionKinds : ["shard"],
       (kind, name) => keyspace.subscribers.ofNode(this.from, kind)?.has(name) === true,
     );
-    if (member.disposition !== "serve") return done(false);
+    if (member.disposition !== "serve") return answer(false);
     const head = [subscribersCommand.name, String(this.from)];
     if (all === "1" && keyspace.subscribers.ofNode(this.from, "channel") !== undefined)
       node.calls.write(head, () => undefined);
-    if (changes.length === 0) return done(true);
+    if (changes.length === 0) return answer(true);
+    let isOpen = true;
+    const done = (isCounted: boolean): void => {
+      timer.cancel();
+      if (isOpen) answer(isCounted);
+      isOpen = false;
+    };
+    const timer = clock.after(confirmMsMax, () => done(false));
     node.calls.write(head.concat(changes), (error) => {
       const { shard } = keyspace;
       const hasOthers = error === null && shard !== null && shard.remoteShards.size > 0 && !member.isStopped;

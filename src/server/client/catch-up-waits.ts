@@ -3,6 +3,8 @@
 //   - logins, and commands that show users or such settings (`LocalCommand.readsReplicated`)
 //   - on a follower, a command that it would refuse for lack of permission, and the local commands of a user that ACL SETUSER has defined
 //
+// The end of a subscription waits in the same way, for the messages that were published before it.
+//
 // Data commands that a follower permits need none of this: the leader checks those that are passed on, and reads that wait for a read
 // index are checked again when the users change.
 
@@ -24,6 +26,7 @@ export interface CatchUp {
 export class CatchUpWaits {
   readonly #cluster: Pick<ClusterPort, "catchUp" | "leading">;
   readonly #waiting = new Set<Client>();
+  readonly #unsubscribing = new Set<Client>();
   readonly #alongside = new Map<Client, CatchUp>();
   /** The client whose wait has just ended, while its input is processed. */
   #released: Client | null = null;
@@ -36,7 +39,15 @@ export class CatchUpWaits {
 
   /** Whether a local command has to wait; the client is resumed when it may run. */
   holds(client: Client, command: LocalCommand, args: readonly string[]): boolean {
-    return needsCatchUp(client.context, command, args) && this.#hold(client);
+    if (!isUnsubscribing(command)) return needsCatchUp(client.context, command, args) && this.#hold(client);
+    const isHeld = client.inbox.subscriber.isActive && !this.#cluster.leading && this.#hold(client);
+    if (isHeld) this.#unsubscribing.add(client);
+    return isHeld;
+  }
+
+  /** As `holds`, for a PUBLISH, which must not pass the UNSUBSCRIBE of another client. */
+  holdsPublisher(client: Client): boolean {
+    return this.#unsubscribing.size > 0 && this.#hold(client);
   }
 
   /** For a local command that only has to wait with its reply: the catch-up that it needs, or null. The client's queue advances when that is done. */
@@ -71,6 +82,7 @@ export class CatchUpWaits {
     const { lastActiveAtMs } = client;
     const isWaiting = this.#cluster.catchUp((hasCaughtUp) => {
       this.#waiting.delete(client);
+      this.#unsubscribing.delete(client);
       this.#released = client;
       this.#isForAllInput = client.lastActiveAtMs === lastActiveAtMs;
       client.access.hasNewestUsers = hasCaughtUp;
@@ -90,9 +102,15 @@ export function needsCatchUp(context: LocalContext, command: LocalCommand, args:
   // The commands of a transaction are checked when they run, but nobody else checks the keys of WATCH.
   const isCheckedLater = command.group === "transactions" && command.keySpecs.length === 0;
   // Nodes and operators need RAFT.* in every state.
-  // Unsubscribing gives access to nothing, and a later PUBLISH of another client must not pass it.
-  const isUnsubscribing = command.changesSubscriptions === true && command.channels === undefined;
+  // Unsubscribing gives access to nothing.
   const isExempt =
-    isCheckedLater || isUnsubscribing || command.group === "raft" || command.flags.includes("no_auth");
+    isCheckedLater ||
+    isUnsubscribing(command) ||
+    command.group === "raft" ||
+    command.flags.includes("no_auth");
   return !isExempt && !cluster.leading && server.access.isDefined(client.user);
+}
+
+function isUnsubscribing({ changesSubscriptions, channels }: LocalCommand): boolean {
+  return changesSubscriptions === true && channels === undefined;
 }

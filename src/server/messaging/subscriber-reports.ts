@@ -28,7 +28,8 @@ const reportBytesMax = 1024 * 1024;
 /** While so many reports are under way, further changes are collected. */
 const openReportsMax = 64;
 const retryMs = 100;
-const confirmMsMax = 1000;
+/** A change of subscriptions is confirmed after so long, even if it is not counted yet. */
+export const confirmMsMax = 1000;
 
 export class SubscriberReports {
   readonly #options: SubscriberReportsOptions;

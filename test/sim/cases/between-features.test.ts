@@ -1,0 +1,146 @@
+// Faults that need two features at once.
+
+import { expect, test } from "bun:test";
+import { GatewayWorld } from "../gateways/gateway-world.ts";
+import { usualNetwork } from "../world/virtual-network.ts";
+import { textOf } from "../world/virtual-client.ts";
+
+function worldOf(options = {}) {
+  const world = new GatewayWorld({ ...options, settings: { standalone: "yes", ...options.settings } }).form();
+  if (world.shards.length > 1) world.migrate("b", 1);
+  const { leader, machines } = world.shards[0];
+  const followers = machines.filter((machine) => machine !== leader);
+  return { world, whole: world.whole, network: world.whole.network, leader, followers };
+}
+
+test("a leader that has been replaced does not time out a pop by its old state", () => {
+  const { world, whole, leader, followers } = worldOf();
+  const worker = world.talk(leader, "PING");
+  world.cut(leader, followers);
+  leader.process.standStill(1500);
+  whole.run(1000);
+  expect(world.talk(followers[0]).ask("RPUSH jobs one")).toEqual(["1"]);
+  expect(worker.ask("BLPOP jobs 2")[0]).toStartWith("-LOADING");
+});
+
+test("a worker that has waited for long gets no job once the leader has lost its follower", () => {
+  const settings = { "election-timeout": "1000", "request-timeout": "200", "response-timeout": "1000" };
+  const { world, whole, leader, followers } = worldOf({ settings, traceLinesMax: 100 });
+  world.talk(followers[0]).send("BLPOP jobs 0");
+  whole.run(100);
+  const living = world.talk(leader);
+  living.send("BLPOP jobs 0");
+  // A frame that arrives in pieces would wake its link.
+  whole.network.character = { ...usualNetwork, cutEvery: 0 };
+  whole.run(13_000);
+  followers[0].process.standStill(60_000);
+  const isLoss = (line) => line.includes(`${leader.name} `) && /control.* lost/.test(line);
+  whole.runUntil("the control link is lost", () => whole.trace.lines.some(isLoss));
+  world.talk(leader, "RPUSH jobs one");
+  whole.run(100);
+  expect(living.takeReplies()).toEqual(["[jobs, one]"]);
+});
+
+test("a subscription is not confirmed while its gateway's links stall", () => {
+  const { world, whole, leader, network } = worldOf({ settings: { "response-timeout": "1000" } });
+  const gateway = world.addGateway();
+  const subscriber = world.talk(gateway, "HELLO 3");
+  const heal = network.cut(gateway.name, leader.name);
+  whole.time.after(1500, heal);
+  subscriber.subscribe("news");
+  world.talk(leader, "PUBLISH news first");
+  whole.run(2000);
+  expect(subscriber.takePushes()).toEqual(["[message, news, first]"]);
+});
+
+test("a message that is acknowledged before UNSUBSCRIBE arrives on a follower that lags", () => {
+  const { world, whole, leader, followers, network } = worldOf();
+  const subscriber = whole.connect(followers[0].name);
+  subscriber.send(["HELLO", "3"], () => undefined);
+  subscriber.send(["SUBSCRIBE", "news"], null);
+  whole.run(100);
+  const heal = network.cut(leader.name, followers[0].name);
+  world.talk(leader, "PUBLISH news first");
+  subscriber.send(["UNSUBSCRIBE", "news"], null);
+  whole.run(20);
+  heal();
+  whole.run(100);
+  expect(subscriber.pushes.slice(1).map(textOf)).toEqual([
+    "[message, news, first]",
+    "[unsubscribe, news, 0]",
+  ]);
+});
+
+test.each(["", "BLOCK 0"])(
+  "a consumer that has found nothing does not make EXEC fail: XREADGROUP %s",
+  (option) => {
+    const { world, whole, leader, followers } = worldOf();
+    const consumer = world.talk(leader, "XGROUP CREATE s g $ MKSTREAM", "XGROUP CREATECONSUMER s g c");
+    const producer = world.talk(followers[0]);
+    for (let round = 1; round <= 3; round++) {
+      whole.run(50);
+      consumer.send(`XREADGROUP GROUP g c ${option} STREAMS s >`);
+      whole.run(50);
+      producer.ask("WATCH s");
+      expect(producer.ask("MULTI", `XADD s ${round}-0 f v`, "EXEC").at(-1)).toBe(`[${round}-0]`);
+      world.talk(leader, "XREADGROUP GROUP g c STREAMS s >");
+    }
+    producer.ask("WATCH s");
+    world.talk(
+      leader,
+      "XADD s 9-0 f v",
+      "XREADGROUP GROUP g c STREAMS s >",
+      "XREADGROUP GROUP g c STREAMS s >",
+    );
+    expect(producer.ask("MULTI", "XADD s 10-0 f v", "EXEC").at(-1)).toBe("(nil)");
+  },
+);
+
+test.each(["follower", "gateway"])(
+  "the lost reply of an empty pop does not end a connection to a %s",
+  (kind) => {
+    const { world, whole, leader, followers, network } = worldOf();
+    const host = kind === "gateway" ? world.addGateway() : followers[0];
+    const client = world.talk(host, "SET n 0");
+    network.cut(leader.name, host.name);
+    client.send("LPOP jobs");
+    whole.run(50);
+    client.send("INCR n");
+    whole.run(50);
+    leader.cutPower();
+    expect(client.ask()).toEqual(["(nil)", "1"]);
+  },
+);
+
+test("CLAIM ends at the first stream whose history is read, also on several shards", () => {
+  const { world, leader } = worldOf({ shards: 2 });
+  const client = world.talk(leader);
+  for (const key of ["{a}1", "{a}2", "{b}2"])
+    client.ask(`XGROUP CREATE ${key} g 0 MKSTREAM`, `XADD ${key} 1-0 f v`);
+  const read = (key) =>
+    client.ask(`XREADGROUP GROUP g c CLAIM 0 STREAMS {a}1 ${key} 0 >`)[0].replace(key, "");
+  expect(read("{b}2")).toBe(read("{a}2"));
+});
+
+test("locks are renewed while a shard's values are on a slow line", () => {
+  const { world, whole, network } = worldOf({ shards: 2 });
+  const gateway = world.addGateway();
+  const client = world.talk(
+    gateway,
+    `SET {a}large ${"x".repeat(20_000)}`,
+    `SET {b}large ${"y".repeat(20_000)}`,
+  );
+  network.character = { ...usualNetwork, pipeBytes: 2 ** 21 };
+  for (const { name } of whole.machines) network.throttle(name, gateway.name, 0.2);
+  expect(client.ask("BITOP AND {a}both {a}large {b}large")).toEqual(["20000"]);
+});
+
+test("a script cannot catch the OOM of a shard whose machine is full", () => {
+  const { world, whole } = worldOf({ shards: 2 });
+  const client = world.talk(world.addGateway(), "RPUSH {a}jobs one");
+  for (const { memory } of whole.machines)
+    Object.assign(memory, { limitBytes: 2 ** 29, otherBytes: 2 ** 29 - 45 * 2 ** 20 });
+  whole.run(6000);
+  const script = `"return {redis.pcall('LMOVE', KEYS[1], KEYS[2], 'LEFT', 'LEFT')}"`;
+  expect(client.ask(`EVAL ${script} 2 {a}jobs {b}done`)[0]).toStartWith("-OOM");
+});

@@ -131,7 +131,7 @@ export class Checker {
     if (hasUnknownOutcome(operation)) return true;
     if (this.#hasEndedBefore(sentMs)) return false;
     if (this.#fits(cursor, operation)) return true;
-    if (this.#hasEndedBefore(answeredMs)) return false;
+    if ((this.#run.writes[this.#state]?.execution.atMs ?? Infinity) <= answeredMs) return false;
     return this.#fail(cursor, `no state gives this reply, but ${[...cursor.tried].join(" or ")}`);
   }
 

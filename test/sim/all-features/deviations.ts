@@ -5,12 +5,14 @@ import { isEndless } from "./call-source.ts";
 import { type Connection, errorOf, type Operation } from "./operation.ts";
 
 /**
+ *   lossy       the network loses packets, or is slow
+ *   slow        a line carries only some ten kilobytes a second
  *   server      a node is faulty, or its links are
  *   loss        the process has died or hangs
  *   memory      the process, or a node, is short of memory
  *   migration   a slot is changing its owner
  */
-export type CauseKind = "server" | "loss" | "memory" | "migration";
+export type CauseKind = "lossy" | "slow" | "server" | "loss" | "memory" | "migration";
 
 export interface Cause {
   readonly kind: CauseKind;
@@ -19,6 +21,8 @@ export interface Cause {
   readonly fromMs: number;
   /** Infinity while it lasts. */
   toMs: number;
+  /** For a loss without other faults: how long the nodes take to notice it. */
+  noticeMs?: number;
 }
 
 /** What a client has seen and the specification does not give. */
@@ -66,9 +70,11 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "error",
     cause:
-      "A failure, a migration or a shortage of memory outlasts `leader-wait-timeout` or `proxy-response-timeout`.",
+      "A failure, a migration, a lost packet or a shortage of memory outlasts `leader-wait-timeout` or `proxy-response-timeout`.",
     holds: ({ error, had, isPatient }) =>
-      outage.test(error) && !isPatient && (had("server") || had("migration") || had("memory")),
+      outage.test(error) &&
+      !isPatient &&
+      ["server", "migration", "memory", "lossy"].some((kind) => had(kind)),
   },
   {
     deviation: "closed connection",
@@ -79,6 +85,11 @@ export const acceptedDeviations: readonly Row[] = [
     deviation: "error",
     cause: "Two leaders are lost during one read, which may have ended them.",
     holds: ({ error, had }) => givenUpRead.test(error) && had("server"),
+  },
+  {
+    deviation: "error",
+    cause: "The values of a cross-shard transaction need longer than `election-timeout` on a slow line.",
+    holds: ({ error, had }) => outage.test(error) && error.endsWith("did not answer in time") && had("slow"),
   },
   {
     deviation: "error",
@@ -127,8 +138,6 @@ export function hasUnknownOutcome(operation: Operation): boolean {
 export interface CauseTimes {
   /** How long a fault may still have effects after it has ended. */
   readonly aftermathMs: number;
-  /** How long nodes take to notice that a process is gone. */
-  readonly noticeMs: number;
   /** `leader-wait-timeout` and `proxy-response-timeout` are longer than any fault. */
   readonly isPatient: boolean;
 }
@@ -154,12 +163,15 @@ export class Causes {
   explain(deviation: Deviation, of: Operation | Connection, [fromMs, toMs]: readonly number[]): boolean {
     const operation = "connection" in of ? of : null;
     const connection = operation?.connection ?? of;
-    const { aftermathMs, noticeMs } = this.#times;
+    const { aftermathMs } = this.#times;
     const isOf = (cause, kind, host) => cause.kind === kind && (host ?? cause.host) === cause.host;
     const losses = this.#all.filter(
       (cause) => isOf(cause, "loss", connection.target) && cause.toMs >= fromMs,
     );
-    const goneMs = Math.min(connection.endedMs, ...losses.map((cause) => cause.fromMs));
+    const noticedMs = Math.min(
+      connection.endedMs + aftermathMs,
+      ...losses.map((cause) => cause.fromMs + (cause.noticeMs ?? aftermathMs)),
+    );
     const scene: Scene = {
       operation,
       connection,
@@ -170,7 +182,7 @@ export class Causes {
           (cause) => isOf(cause, kind, host) && cause.fromMs <= toMs && cause.toMs + aftermathMs >= fromMs,
         ),
       isPatient: this.#times.isPatient,
-      isLossUnnoticed: fromMs <= goneMs + noticeMs,
+      isLossUnnoticed: fromMs <= noticedMs,
     };
     const row = acceptedDeviations.find((each) => each.deviation === deviation && each.holds(scene));
     if (row !== undefined) this.accepted[deviation] = (this.accepted[deviation] ?? 0) + 1;

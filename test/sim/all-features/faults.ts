@@ -18,6 +18,7 @@ export interface FaultsOptions {
   readonly slots: readonly number[];
   readonly random: SeededRandom;
   readonly electionTimeoutMs: number;
+  readonly responseTimeoutMs: number;
   /** Faults by kind, to which these are added. */
   readonly counts: Record<string, number>;
 }
@@ -48,7 +49,7 @@ export class Faults {
     if (chance(random, 20)) {
       whole.run(forMs / 4);
       this.#idle();
-      if (chance(random, 60)) this.#freeze(forMs);
+      if (chance(random, 80)) this.#freeze(forMs);
     }
     const servers = chance(random, 80) ? shards.map((shard) => this.#serverFaultsOf(shard)) : [];
     for (const each of servers) each.start();
@@ -143,15 +144,22 @@ export class Faults {
   #idle(): void {
     const { audience, random, world } = this.#options;
     this.#record("idle", "");
+    const { network } = world.whole;
+    const { character } = network;
+    // A frame that arrives in pieces would wake its link.
+    network.character = { ...character, cutEvery: 0 };
     audience.isPaused = true;
     world.whole.run(pick(random, idleTimesMs));
+    network.character = character;
     audience.isPaused = false;
   }
 
   /** A follower or gateway hangs, and never continues. The clients pause until the others have noticed that. */
   #freeze(forMs: number): void {
-    const { audience, random, world } = this.#options;
+    const { audience, electionTimeoutMs, random, responseTimeoutMs, world } = this.#options;
     const { gateways, shards, whole } = world;
+    // A silent link is closed after two response timeouts, at the next check.
+    const noticeMs = 2.5 * responseTimeoutMs + electionTimeoutMs / 4;
     const hosts = [
       ...gateways,
       ...whole.machines.filter((each) => shards.every(({ leader }) => leader !== each)),
@@ -162,11 +170,11 @@ export class Faults {
     const victim = pick(random, used.length > 0 ? used : hosts);
     const isGateway = gateways.includes(victim);
     this.#record("frozen-for-good", victim.name);
-    const ends = [this.#begin("loss", victim.name), this.#begin("server", victim.name)];
+    const ends = [this.#begin("loss", victim.name, noticeMs), this.#begin("server", victim.name)];
     if (isGateway) victim.freeze();
     else victim.process.standStill(restLimitMs);
     audience.isPaused = true;
-    whole.run(pick(random, [0, 2 * forMs, 2 * forMs]));
+    whole.run(pick(random, [0, noticeMs, noticeMs]));
     audience.isPaused = false;
     whole.run(forMs / 2);
     victim.kill();
@@ -194,9 +202,10 @@ export class Faults {
   }
 
   /** Returns the function that ends the cause. */
-  #begin(kind: CauseKind, host: string): () => void {
+  #begin(kind: CauseKind, host: string, noticeMs?: number): () => void {
     const { causes, world } = this.#options;
     const cause = causes.begin(kind, host, world.whole.time.nowMs);
+    cause.noticeMs = noticeMs;
     return () => void (cause.toMs = world.whole.time.nowMs);
   }
 

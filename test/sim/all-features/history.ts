@@ -23,6 +23,7 @@ const electionTimeoutMsMax = 400;
 const electionTimeoutsOfFaults = 8;
 /** Long enough for several elections on a network that loses packets. */
 const patientSettings = { "leader-wait-timeout": "15000", "proxy-response-timeout": "15000" };
+const slowPipeBytes = 1000;
 const restLimitMs = 60_000;
 
 export function runAllFeaturesSeed(seed: number, { traceLinesMax = 0 }: HistoryOptions = {}): SeedResult {
@@ -76,8 +77,8 @@ class History {
     // It knows no transactions, and the specification judges more.
     whole.network.clientTap = null;
     this.#commitTimes = new CommitTimes(whole);
-    const noticeMs = 3 * responseTimeoutMs + 3 * electionTimeoutMs + connectionTimeoutMs;
-    this.#causes = new Causes({ aftermathMs: noticeMs, noticeMs, isPatient });
+    const aftermathMs = 3 * responseTimeoutMs + 3 * electionTimeoutMs + connectionTimeoutMs;
+    this.#causes = new Causes({ aftermathMs, isPatient });
     const source = new CallSource(random, shards > 1);
     this.#slots = [...new Set(source.keys.map((key) => keySlot(key)))];
     this.#mover = new MoveMaker(this.#world.shards, this.#newRandom(), this.#slots);
@@ -139,7 +140,9 @@ class History {
     if (shards.length > 1) this.#world.migrate("last", shards.length - 1);
     for (let left = this.#gatewayCount; left > 0; left--)
       this.#world.addGateway({ seeds: pick(random, shards).machines, settings: this.#timeouts });
-    whole.network.character = this.#swarm.network;
+    const { lossEvery, pipeBytes } = (whole.network.character = this.#swarm.network);
+    if (pipeBytes < slowPipeBytes) this.#causes.begin("slow", "", 0);
+    if (pipeBytes < slowPipeBytes || lossEvery > 0) this.#causes.begin("lossy", "", 0);
     for (const machine of whole.machines) machine.diskSpeed = this.#swarm.diskSpeed;
   }
 
@@ -166,6 +169,7 @@ class History {
       slots: this.#slots,
       random: this.#newRandom(),
       electionTimeoutMs,
+      responseTimeoutMs: this.#swarm.responseTimeoutMs,
       counts: this.#counts,
     });
     for (const client of clients) client.start();

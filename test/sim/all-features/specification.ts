@@ -79,10 +79,9 @@ export class Specification {
     const isSame = isSameReply(operation, expected, reply);
     const after = isSame && keyspace.revision !== revision ? dataOf([keyspace]) : null;
     savepoint?.rollBack();
+    const publishes = expected.kind !== "nil" && operation.calls.some((args) => args.includes("PUBLISH"));
     if (!isSame) return textOf(expected);
-    return savepoint?.lastDeferred == null && (after === null || Bun.deepEquals(after, dataOf([keyspace])))
-      ? null
-      : "a change";
+    return !publishes && (after === null || Bun.deepEquals(after, dataOf([keyspace]))) ? null : "a change";
   }
 
   watch({ calls, dbIndex }: Operation): Watched {

@@ -3,7 +3,7 @@
 //   - logins, and commands that show users or such settings (`LocalCommand.readsReplicated`)
 //   - on a follower, a command that it would refuse for lack of permission, and the local commands of a user that ACL SETUSER has defined
 //
-// The end of a subscription waits in the same way, for the messages that were published before it.
+// A change of subscriptions waits in the same way, for the messages that were published before it.
 //
 // Data commands that a follower permits need none of this: the leader checks those that are passed on, and reads that wait for a read
 // index are checked again when the users change.
@@ -39,9 +39,12 @@ export class CatchUpWaits {
 
   /** Whether a local command has to wait; the client is resumed when it may run. */
   holds(client: Client, command: LocalCommand, args: readonly string[]): boolean {
-    if (!isUnsubscribing(command)) return needsCatchUp(client.context, command, args) && this.#hold(client);
-    const isHeld = client.inbox.subscriber.isActive && !this.#cluster.leading && this.#hold(client);
-    if (isHeld) this.#unsubscribing.add(client);
+    if (command.changesSubscriptions !== true)
+      return needsCatchUp(client.context, command, args) && this.#hold(client);
+    const isUnsubscribing = command.channels === undefined;
+    const isHeld =
+      !this.#cluster.leading && (!isUnsubscribing || client.inbox.subscriber.isActive) && this.#hold(client);
+    if (isHeld && isUnsubscribing) this.#unsubscribing.add(client);
     return isHeld;
   }
 
@@ -102,15 +105,6 @@ export function needsCatchUp(context: LocalContext, command: LocalCommand, args:
   // The commands of a transaction are checked when they run, but nobody else checks the keys of WATCH.
   const isCheckedLater = command.group === "transactions" && command.keySpecs.length === 0;
   // Nodes and operators need RAFT.* in every state.
-  // Unsubscribing gives access to nothing.
-  const isExempt =
-    isCheckedLater ||
-    isUnsubscribing(command) ||
-    command.group === "raft" ||
-    command.flags.includes("no_auth");
+  const isExempt = isCheckedLater || command.group === "raft" || command.flags.includes("no_auth");
   return !isExempt && !cluster.leading && server.access.isDefined(client.user);
-}
-
-function isUnsubscribing({ changesSubscriptions, channels }: LocalCommand): boolean {
-  return changesSubscriptions === true && channels === undefined;
 }

@@ -10,6 +10,7 @@ import { testFiles, withLongTests } from "./test-files.ts";
 /** How many seeds of each kind of history run (sim/history-kinds.ts). */
 const seeds = seedFlags({
   cluster: 60,
+  allFeatures: 16,
   machines: 30,
   witnesses: 12,
   witnessMachines: 4,

@@ -88,8 +88,9 @@ export class Checker {
     }
     for (const cursor of this.#cursors.values()) this.#checkEnd(cursor);
     for (const write of this.#taken) this.#checkTaken(write);
-    checkMessages(connections, this.#published);
+    const hasShards = keyspaces.length > 1;
     for (const connection of connections) {
+      checkMessages(connection, { ...this.#run, hasShards, published: this.#published });
       const { endedMs, hasLeft, name, operations, target } = connection;
       const fromMs = operations.find(({ reply }) => reply === null)?.sentMs ?? endedMs;
       if (
@@ -163,19 +164,21 @@ export class Checker {
     return difference === null;
   }
 
-  /** With several shards, a message is on its way to the subscriber's shard until its PUBLISH is answered. */
-  #settlesMessage(cursor: Cursor, { calls }: Operation): boolean {
-    const publisher = this.#publishers.get(calls[0][1]);
+  #settlesMessage(cursor: Cursor, message: Operation): boolean {
+    const publisher = this.#publishers.get(message.calls[0][1]);
     if (publisher === undefined) this.#fail(cursor, "nothing that took effect has published this message");
-    if (process.env.LAX) return true;
     const place = this.#places.get(publisher);
-    const isRelayed = this.#run.keyspaces.length > 1;
-    if (isRelayed ? !this.#hasBegunBy(publisher.answeredMs) : this.#state > place + 1)
-      this.#fail(
-        cursor,
-        `the message comes after a reply from a later state; ${describeOperation(publisher)}`,
-      );
-    return isRelayed ? !this.#hasEndedBefore(publisher.sentMs) : this.#state >= place;
+    const isInPlace = this.#state === place || this.#state === place + 1;
+    if (
+      isInPlace ||
+      this.#run.causes.explain("message out of place", message, [publisher.sentMs, message.answeredMs])
+    )
+      return true;
+    if (this.#state < place) return false;
+    return this.#fail(
+      cursor,
+      `the message comes after a reply from a later state; ${describeOperation(publisher)}`,
+    );
   }
 
   #write(write: Write): void {
@@ -255,11 +258,15 @@ export class Checker {
     const { operations } = connection;
     const earlier = operations.slice(Math.max(0, at - shownOperationsMax), at).map(describeOperation);
     const writes = this.#run.writes.slice(Math.max(0, this.#state - shownOperationsMax), this.#state + 1);
-    const describeWrite = ({ execution: { atMs, calls, kind }, operation }) =>
-      `at ${atMs.toFixed(1)}: ${operation === null ? `${kind} ${calls[0]?.args.join(" ") ?? ""}` : describeOperation(operation)}`;
     const lines = [problem, ...(at < operations.length ? [describeOperation(operations[at])] : [])];
     throw new Error(
       [...lines, "before it:", ...earlier, "the last writes:", ...writes.map(describeWrite)].join("\n  "),
     );
   }
+}
+
+function describeWrite({ execution: { atMs, calls, kind }, operation }: Write): string {
+  const what =
+    operation === null ? `${kind} ${calls[0]?.args.join(" ") ?? ""}` : describeOperation(operation);
+  return `at ${atMs.toFixed(1)}: ${what}`;
 }

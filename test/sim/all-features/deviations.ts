@@ -5,6 +5,7 @@ import { isEndless } from "./call-source.ts";
 import { type Connection, errorOf, type Operation } from "./operation.ts";
 
 /**
+ *   leading     the node leads the only shard
  *   lossy       the network loses packets, or is slow
  *   slow        a line carries only some ten kilobytes a second
  *   server      a node is faulty, or its links are
@@ -12,7 +13,7 @@ import { type Connection, errorOf, type Operation } from "./operation.ts";
  *   memory      the process, or a node, is short of memory
  *   migration   a slot is changing its owner
  */
-export type CauseKind = "lossy" | "slow" | "server" | "loss" | "memory" | "migration";
+export type CauseKind = "leading" | "lossy" | "slow" | "server" | "loss" | "memory" | "migration";
 
 export interface Cause {
   readonly kind: CauseKind;
@@ -26,7 +27,8 @@ export interface Cause {
 }
 
 /** What a client has seen and the specification does not give. */
-export type Deviation = "error" | "closed connection" | "failed EXEC" | "lost element";
+export type Deviation =
+  "error" | "closed connection" | "failed EXEC" | "lost element" | "message" | "message out of place";
 
 interface Scene {
   readonly operation: Operation | null;
@@ -117,6 +119,17 @@ export const acceptedDeviations: readonly Row[] = [
     holds: ({ had }) => had("migration"),
   },
   {
+    deviation: "message",
+    cause: "A subscription begins or ends while its node or gateway cannot catch up with the leader.",
+    holds: ({ had }) => ["server", "loss", "lossy", "memory"].some((kind) => had(kind)),
+  },
+  {
+    deviation: "message out of place",
+    cause:
+      "The client's messages and replies take different ways: it is not connected to the leader of the only shard.",
+    holds: ({ connection, had }) => !had("leading", connection.target) || had("server"),
+  },
+  {
     deviation: "lost element",
     cause: "The client, its node or its gateway has gone while the reply was on its way, or just before.",
     holds: ({ isLossUnnoticed }) => isLossUnnoticed,
@@ -164,7 +177,6 @@ export class Causes {
     const operation = "connection" in of ? of : null;
     const connection = operation?.connection ?? of;
     const { aftermathMs } = this.#times;
-    const isOf = (cause, kind, host) => cause.kind === kind && (host ?? cause.host) === cause.host;
     const losses = this.#all.filter(
       (cause) => isOf(cause, "loss", connection.target) && cause.toMs >= fromMs,
     );
@@ -188,4 +200,8 @@ export class Causes {
     if (row !== undefined) this.accepted[deviation] = (this.accepted[deviation] ?? 0) + 1;
     return row !== undefined;
   }
+}
+
+function isOf(cause: Cause, kind: CauseKind, host = cause.host): boolean {
+  return cause.kind === kind && cause.host === host;
 }

@@ -7,12 +7,15 @@ import { readyCommand } from "../../../src/commands/waiting/reservations.ts";
 import { decoded } from "../../../src/coordination/cross-shard/session.ts";
 import { TwoPhaseCommit } from "../../../src/coordination/cross-shard/two-phase-commit.ts";
 import { type Call, returnedId } from "../../../src/engine/call.ts";
+import { Execution as Runner } from "../../../src/engine/execution.ts";
 import { noEvents } from "../../../src/engine/execution-events.ts";
 import { TextReader } from "../../../src/engine/slots/text-lists.ts";
 import { executeName, type InnerCall, transactionOf } from "../../../src/engine/transactions/codec.ts";
+import { noReply } from "../../../src/resp/no-reply.ts";
 import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
 import { readCommit, readOutcome, readPrepare } from "../../../src/shard-entries/cross-shard/messages.ts";
 import { StateMachine } from "../../../src/state-machine/state-machine.ts";
+import { observerOfSteps } from "../world/step-observer.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 import { commandOf, commands } from "./operation.ts";
 
@@ -22,10 +25,15 @@ export interface Execution {
   readonly calls: readonly InnerCall[];
   /** In the world's time. */
   readonly atMs: number;
-  /** The time at which a call has run. */
-  readonly clockMsOf: (call?: InnerCall) => number;
+  /** The time at which it has run. A pipeline's is known only when all logs have been replayed. */
+  readonly clockMsOf: () => number;
   /** Its reply if that is an error; otherwise null. Undefined for the calls of a pipeline, of which each may be refused. */
   readonly error: string | null | undefined;
+  /** For a step of a cross-shard pipeline: its transaction, and that together with the shard and the step's number there. */
+  readonly id?: string;
+  readonly step?: string;
+  /** For a blocked command that such a step has served: that step. */
+  readonly servedBy?: string;
 }
 
 /** Has to watch the world from its start. */
@@ -36,13 +44,7 @@ export class CommitTimes {
 
   constructor(world: VirtualWorld) {
     this.#world = world;
-    const ignore = () => undefined;
-    world.observers.push({
-      started: ignore,
-      stepped: () => this.#look(),
-      stopped: ignore,
-      diskChanged: ignore,
-    });
+    world.observers.push(observerOfSteps(() => this.#look()));
   }
 
   #look(): void {
@@ -75,13 +77,30 @@ export function recordingPipelines(pipelines: Map<string, unknown>, work: () => 
 /** In the order in which they took effect. */
 export function executionsOf(world: VirtualWorld, { byShard }: CommitTimes, pipelines): Execution[] {
   const partClocks = new Map<string, number>();
-  const all = [...byShard].flatMap(([id, times]) =>
-    new LogReplay(pipelines, partClocks).replay(world.invariants.referenceOf(id).entries, times),
-  );
-  return all.toSorted((one, other) => one.atMs - other.atMs);
+  const { executeSeparately } = Runner.prototype;
+  let replay: LogReplay;
+  Runner.prototype.executeSeparately = function (call, reply) {
+    if (reply !== noReply) replay.stepCount++;
+    executeSeparately.call(this, call, reply);
+  };
+  try {
+    const all = [...byShard].flatMap(([id, times]) =>
+      (replay = new LogReplay(pipelines, partClocks)).replay(world.invariants.referenceOf(id).entries, times),
+    );
+    const byStep = Map.groupBy(all, ({ servedBy }) => servedBy);
+    const withServed = (one: Execution) =>
+      [one, ...((one.step && byStep.get(one.step)) ?? [])].map((each) =>
+        Object.assign(each, { atMs: one.atMs }),
+      );
+    return (byStep.get(undefined) ?? []).toSorted((one, other) => one.atMs - other.atMs).flatMap(withServed);
+  } finally {
+    Runner.prototype.executeSeparately = executeSeparately;
+  }
 }
 
 class LogReplay extends StateMachine {
+  /** How many steps of a pipeline the running command has begun. */
+  stepCount = 0;
   readonly #pipelines;
   /** By the ids of the transaction and the shard: a pipeline that was not tried runs at the time of each shard. */
   readonly #partClocks: Map<string, number>;
@@ -91,7 +110,7 @@ class LogReplay extends StateMachine {
   readonly #blocked = new Map<number, InnerCall>();
   readonly #prepared = new Map<string, readonly InnerCall[]>();
   /** The blocked commands that the running command has ended. */
-  readonly #ended: { call: InnerCall; reply: string }[];
+  readonly #ended: { call: InnerCall; reply: string; stepCount: number }[];
   /** The messages of the running command. */
   readonly #published: string[];
   #atMs = 0;
@@ -100,7 +119,11 @@ class LogReplay extends StateMachine {
     const [ended, messages, reply] = [[], [], new ReplyBuffer()];
     const published = (channel) => messages.push(channel);
     const resolved = (id) =>
-      ended.push({ call: this.#blocked.get(id), reply: byteStringOf(reply.takeAll()) });
+      ended.push({
+        call: this.#blocked.get(id),
+        reply: byteStringOf(reply.takeAll()),
+        stepCount: this.stepCount,
+      });
     super(commands, {
       ...noEvents,
       published,
@@ -126,21 +149,23 @@ class LogReplay extends StateMachine {
 
   override run(call: Call): number {
     const { revision } = this.keyspace;
+    this.stepCount = 0;
     const waiterId = super.run(call, this.#reply);
     const reply = byteStringOf(this.#reply.takeAll());
     const { command, dbIndex } = call;
     const args = [...call.args];
     const hasEffect = this.#published.splice(0).length > 0 || this.keyspace.revision !== revision;
     if (waiterId === returnedId) return waiterId;
-    if (command.name === "raft.commit" || command.name === "raft.finish")
-      this.#partClocks.getOrInsert(`${args[2]} ${this.keyspace.shard.id}`, this.keyspace.clockMs);
+    const endsPart = command.name === "raft.commit" || command.name === "raft.finish";
+    const part = endsPart ? `${args[2]} ${this.keyspace.shard.id}` : null;
+    if (endsPart) this.#partClocks.getOrInsert(part, this.keyspace.clockMs);
     if (waiterId !== 0) this.#blocked.set(waiterId, { args, dbIndex });
     if (command.name === "raft.prepare") this.#prepare(args);
     else if (command.name === "raft.commit") this.#commit(args, reply);
     else if (command === requeueCommand) this.#add("requeue", [{ args, dbIndex }], reply);
     else if (hasEffect && (command.name === executeName || command.group !== "raft"))
       this.#add("write", callsOf({ args, dbIndex }), reply);
-    this.#addEnded();
+    this.#addEnded(part);
     return waiterId;
   }
 
@@ -153,40 +178,43 @@ class LogReplay extends StateMachine {
     const outcome = decoded({ reply }, readOutcome);
     if (outcome?.outcome !== "committed" || outcome.needs !== null) return;
     const { endings, id } = readCommit(new TextReader(args, 2));
-    const counts = new Map(
-      [...endings].map(([shardId, { triedCount }]) => [shardId, triedCount ?? Infinity]),
-    );
-    const isRun = ({ shardId }) => counts.set(shardId, counts.get(shardId) - 1).get(shardId) >= 0;
     const checked = this.#prepared.get(id);
     // A COMMIT may be repeated.
     if (checked === null) return;
     this.#prepared.set(id, null);
     const { atMs, triedCount } = endings.get(this.keyspace.shard.id);
-    const steps = this.#pipelines.get(id)?.filter(isRun);
-    const calls = steps?.flatMap((step) =>
-      callsOf(step).map((call) => Object.assign(call, { shardId: step.shardId })),
-    );
-    const clockMsOf = (call) =>
-      calls === undefined || triedCount !== undefined ? atMs : this.#partClocks.get(`${id} ${call.shardId}`);
-    this.#executions.push({
-      kind: "write",
-      calls: calls ?? checked,
-      atMs: this.#atMs,
-      clockMsOf,
-      error: calls === undefined ? null : undefined,
-    });
+    const steps = this.#pipelines.get(id);
+    const common = { kind: "write", atMs: this.#atMs } as const;
+    if (steps === undefined)
+      this.#executions.push({ ...common, calls: checked, clockMsOf: () => atMs, error: null });
+    const counts = new Map<string, number>();
+    for (const step of steps ?? []) {
+      const part = `${id} ${step.shardId}`;
+      const count = counts.set(part, (counts.get(part) ?? 0) + 1).get(part);
+      if (count > (endings.get(step.shardId).triedCount ?? Infinity)) continue;
+      this.#executions.push({
+        ...common,
+        calls: callsOf(step),
+        clockMsOf: () => (triedCount === undefined ? this.#partClocks.get(part) : atMs),
+        error: undefined,
+        id,
+        step: `${part} ${count}`,
+      });
+    }
   }
 
   /** A nil array is the reply of one that has timed out. */
-  #addEnded(): void {
-    for (const { call, reply } of this.#ended.splice(0))
-      if (commandOf(call.args).group !== "raft" && reply !== "*-1\r\n") this.#add("write", [call], reply);
+  #addEnded(part: string | null = null): void {
+    for (const { call, reply, stepCount } of this.#ended.splice(0)) {
+      if (commandOf(call.args).group === "raft" || reply === "*-1\r\n") continue;
+      this.#add("write", [call], reply, part !== null && stepCount > 0 ? `${part} ${stepCount}` : undefined);
+    }
   }
 
-  #add(kind: Execution["kind"], calls, reply: string): void {
+  #add(kind: Execution["kind"], calls, reply: string, servedBy?: string): void {
     const { clockMs } = this.keyspace;
     const error = reply.startsWith("-") ? reply.slice(1, -2) : null;
-    this.#executions.push({ kind, calls, atMs: this.#atMs, clockMsOf: () => clockMs, error });
+    this.#executions.push({ kind, calls, atMs: this.#atMs, clockMsOf: () => clockMs, error, servedBy });
   }
 }
 

@@ -8,6 +8,7 @@ import { ToleratedFaults, toleratedKinds } from "../gateways/tolerated-faults.ts
 import type { MoveMaker } from "../shards/move-maker.ts";
 import type { Audience } from "./client.ts";
 import type { CauseKind, Causes } from "./deviations.ts";
+import { observerOfSteps } from "../world/step-observer.ts";
 
 export interface FaultsOptions {
   readonly world: GatewayWorld;
@@ -43,6 +44,7 @@ export class Faults {
   strikeFor(forMs: number): void {
     const { random, world } = this.#options;
     const { gateways, shards, whole } = world;
+    this.#followNodes();
     if (shards.length > 1 && chance(random, 50)) this.#repeat(() => this.#migrate());
     if (chance(random, 30)) this.#repeat(() => this.#takeMemory());
     if (gateways.length > 0 && chance(random, 30)) this.#repeat(() => this.#stallGateway());
@@ -58,6 +60,27 @@ export class Faults {
     this.#isStriking = false;
     const isOver = () => this.#runningCount === 0 && servers.every((each) => each.isOver);
     whole.runUntil("the faults are over", isOver, restLimitMs);
+  }
+
+  /** Nodes also lose their leadership and fall behind without a fault. */
+  #followNodes(): void {
+    const { shards, whole } = this.#options.world;
+    const seen = new Map();
+    const stepped = ({ name, process }) => {
+      const { leading, member } = process.node;
+      const before = seen.getOrInsert(name, {
+        leading: false,
+        restoredIndex: member?.blocked.kept.restoredIndex,
+      });
+      const now = { ...before, leading, restoredIndex: member?.blocked.kept.restoredIndex };
+      if (now.restoredIndex !== before.restoredIndex || (before.leading && !leading))
+        this.#begin("server", name)();
+      if (!leading) now.end?.();
+      if (leading !== before.leading)
+        now.end = leading && shards.length === 1 ? this.#begin("leading", name) : undefined;
+      seen.set(name, now);
+    };
+    whole.observers.push(observerOfSteps(stepped));
   }
 
   #serverFaultsOf(shard): ToleratedFaults {
@@ -188,14 +211,12 @@ export class Faults {
   #repeat(fault: () => Steps): void {
     const { electionTimeoutMs, random, world } = this.#options;
     const all = function* (this: Faults): Steps {
-      for (
-        yield random.below(2 * electionTimeoutMs);
-        this.#isStriking;
-        yield random.below(3 * electionTimeoutMs)
-      ) {
+      yield random.below(2 * electionTimeoutMs);
+      while (this.#isStriking) {
         this.#runningCount++;
         if (!this.#options.audience.isPaused) yield* fault();
         this.#runningCount--;
+        yield random.below(3 * electionTimeoutMs);
       }
     };
     runSteps(world.whole, all.call(this));

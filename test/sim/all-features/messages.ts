@@ -1,5 +1,7 @@
-// A subscriber gets each message once that is published while it certainly is subscribed, and none while it is not. checker.ts judges the places.
+// A subscriber gets each message once that is published while it certainly is subscribed, and none while it certainly is not. The messages
+// come in the order of their writes. checker.ts judges their places among the replies.
 
+import type { Causes } from "./deviations.ts";
 import { type Connection, describeOperation, errorOf, type Operation } from "./operation.ts";
 
 export interface Published {
@@ -8,50 +10,63 @@ export interface Published {
   readonly publisher: Operation;
 }
 
+export interface MessageRun {
+  /** In the order of the specification. */
+  readonly published: readonly Published[];
+  readonly causes: Causes;
+  /** Concurrent messages may then come in any order. */
+  readonly hasShards: boolean;
+  readonly endMs: number;
+}
+
+/** `to` is null while it lasts. */
+interface Subscription {
+  readonly from: Operation;
+  to: Operation | null;
+}
+
 /** Throws at the first message that is missing or wrong. */
-export function checkMessages(connections: readonly Connection[], published: readonly Published[]): void {
-  const texts = new Set(published.map(({ text }) => text));
-  for (const connection of connections) {
-    const received = new Set<string>();
-    /** By channel, its SUBSCRIBE. */
-    const subscriptions = new Map<string, Operation>();
-    const spans: { from: Operation; to: Operation | null }[] = [];
-    for (const operation of connection.operations) {
-      const { calls, kind, reply } = operation;
-      const [channel, text] = kind === "message" ? calls[0] : calls[0].slice(1);
-      if (kind === "subscribe" && reply !== null && errorOf(operation) === null)
-        subscriptions.set(channel, operation);
-      if (kind === "unsubscribe" && subscriptions.has(channel)) {
-        if (reply !== null) spans.push({ from: subscriptions.get(channel), to: operation });
-        subscriptions.delete(channel);
-      }
-      if (kind !== "message") continue;
-      const problem = !texts.has(text)
-        ? "was never published"
-        : received.has(text)
-          ? "comes twice"
-          : !subscriptions.has(channel)
-            ? "comes without a subscription"
-            : null;
-      if (problem !== null) throw new Error(`a message ${problem}: ${describeOperation(operation)}`);
-      received.add(text);
+export function checkMessages(connection: Connection, run: MessageRun): void {
+  const { causes, endMs, published } = run;
+  const { received, subscriptions } = follow(connection, run);
+  for (const { channel, publisher, text } of published)
+    for (const { from, to } of subscriptions) {
+      if (from.calls[0][1] !== channel || received.has(text) || !precedes(from, publisher)) continue;
+      // A connection that has ended early may have lost its last messages.
+      if (to === null ? connection.endedMs < endMs : to.reply === null || !precedes(publisher, to)) continue;
+      if (to !== null && causes.explain("message", to, [publisher.sentMs, to.answeredMs])) continue;
+      fail("a message is missing", from, publisher, to);
     }
-    spans.push(...subscriptions.values().map((from) => ({ from, to: null })));
-    for (const { channel, publisher, text } of published)
-      for (const { from, to } of spans) {
-        // A connection that has ended may have lost its last messages, but none before a later reply.
-        const end =
-          to ??
-          connection.operations.findLast(
-            ({ kind, reply }) => kind === "command" && reply !== null && reply.kind !== "error",
-          );
-        if (from.calls[0][1] !== channel || received.has(text) || !precedes(from, publisher)) continue;
-        if (end !== undefined && precedes(publisher, end))
-          throw new Error(
-            ["a message is missing", ...[from, publisher, end].map(describeOperation)].join("\n  "),
-          );
-      }
+}
+
+function follow({ operations }: Connection, { causes, hasShards, published }: MessageRun) {
+  const places = new Map(published.map(({ text }, place) => [text, place]));
+  const received = new Set<string>();
+  const subscriptions: Subscription[] = [];
+  let lastPlace = -1;
+  for (const operation of operations) {
+    const { calls, kind, reply } = operation;
+    const [channel, text] = kind === "message" ? calls[0] : calls[0].slice(1);
+    const open = subscriptions.find(({ from, to }) => from.calls[0][1] === channel && to === null);
+    if (kind === "subscribe" && reply !== null && errorOf(operation) === null)
+      subscriptions.push({ from: operation, to: null });
+    if (kind === "unsubscribe" && open !== undefined) open.to = operation;
+    if (kind !== "message") continue;
+    if (!places.has(text)) fail("a message was never published", operation);
+    if (received.has(text)) fail("a message comes twice", operation);
+    if (open === undefined) fail("a message comes without a subscription", operation);
+    const { publisher } = published[places.get(text)];
+    if (
+      precedes(publisher, open.from) &&
+      !causes.explain("message", open.from, [publisher.sentMs, open.from.answeredMs])
+    )
+      fail("a message is older than the subscription", publisher, open.from, operation);
+    if (places.get(text) < lastPlace && (!hasShards || precedes(publisher, published[lastPlace].publisher)))
+      fail("a message comes after a later one", publisher, published[lastPlace].publisher, operation);
+    received.add(text);
+    lastPlace = Math.max(lastPlace, places.get(text));
   }
+  return { received, subscriptions };
 }
 
 function precedes(one: Operation, other: Operation): boolean {
@@ -60,4 +75,10 @@ function precedes(one: Operation, other: Operation): boolean {
   return one.connection === other.connection
     ? operations.indexOf(one) < operations.indexOf(other)
     : one.answeredMs < other.sentMs;
+}
+
+function fail(problem: string, ...operations: readonly (Operation | null)[]): never {
+  throw new Error(
+    [problem, ...operations.flatMap((each) => (each === null ? [] : describeOperation(each)))].join("\n  "),
+  );
 }

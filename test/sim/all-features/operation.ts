@@ -98,11 +98,10 @@ export function errorOf(operation: Operation): string | null {
 
 export function describeOperation(operation: Operation): string {
   const { answeredMs, calls, connection, dbIndex, kind, reply, sentMs } = operation;
-  const shown = (args) => (args[0] === "EVAL" ? args.with(1, "(script)") : args);
   const sent = calls
     .map((args) =>
       brief(
-        shown(args)
+        (args[0] === "EVAL" ? args.with(1, "(script)") : args)
           .map((arg) => brief(JSON.stringify(arg), 24))
           .join(" "),
         400,

@@ -38,7 +38,7 @@ export function writesOf(executions: readonly Execution[], connections: readonly
   const writes: Write[] = [];
   const lastWrites = new Map<Operation, Write>();
   for (const execution of executions) {
-    const { atMs, calls, clockMsOf, kind } = execution;
+    const { atMs, calls, clockMsOf, id, kind } = execution;
     if (kind !== "write")
       writes.push({ execution, clockMs: clockMsOf(), operation: null, attempt: null, isHeard: false });
     const sent = new Map<Operation, InnerCall>();
@@ -49,6 +49,8 @@ export function writesOf(executions: readonly Execution[], connections: readonly
       );
     for (const [operation, call] of sent) {
       if (operation === undefined || !isOutcomeOf(execution, operation)) continue;
+      // A command that concerns several shards has a step for each.
+      if (id !== undefined && lastWrites.get(operation)?.execution.id === id) continue;
       const mayRepeat =
         operation.kind === "command" && commandOf(operation.calls[0]).findsNothing !== undefined;
       if (lastWrites.has(operation) && !mayRepeat)
@@ -57,7 +59,7 @@ export function writesOf(executions: readonly Execution[], connections: readonly
         );
       writes.push({
         execution,
-        clockMs: clockMsOf(call),
+        clockMs: clockMsOf(),
         operation,
         attempt: mayRepeat ? call.args : null,
         isHeard: false,

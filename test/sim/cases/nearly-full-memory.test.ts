@@ -238,6 +238,8 @@ test("a follower that has freed its keys for a snapshot that it cannot read gets
   world.settle();
 });
 
+const scriptOf4000 = (call) => ["EVAL", `for at = 1, 4000 do redis.call(${call}) end return 1`, "0"];
+
 test.each([
   ["all nodes have", ["n1", "n2", "n3"], 1, "1"],
   ["only the leader has", ["n1"], 1, "-OOM"],
@@ -248,13 +250,12 @@ test.each([
     const settingsOf = (name) => (tiered.includes(name) ? { "tier-memory": "1mb" } : {});
     const world = new VirtualWorld({ seed: 3, machines: 3, settingsOf, isWatched: false });
     world.formCluster();
-    const each = (call) => ["EVAL", `for at = 1, 4000 do redis.call(${call}) end return 1`, "0"];
-    expect(ask(world, ...each("'SET', at, string.rep('x', 3000)"))).toBe("1");
+    expect(ask(world, ...scriptOf4000("'SET', at, string.rep('x', 3000)"))).toBe("1");
     world.run(1000);
     for (const machine of world.machines)
       machine.memory.limitBytes =
         (stateOf(machine).keyspace.residentBytes + 8_000_000) * (machine.name === "n3" ? factor : 1);
     world.run(6000);
-    expect(ask(world, ...each("'SETRANGE', at, 0, 'y'"))).toStartWith(reply);
+    expect(ask(world, ...scriptOf4000("'SETRANGE', at, 0, 'y'"))).toStartWith(reply);
   },
 );

@@ -26,3 +26,10 @@ export interface StepObserver {
   /** The disk was damaged or replaced by an empty one from outside: what this machine held is no longer owed by it. */
   diskChanged(machine: VirtualMachine, change: "damaged" | "wiped"): void;
 }
+
+const ignore = (): void => undefined;
+
+/** One that is told only of steps. */
+export function observerOfSteps(stepped: StepObserver["stepped"]): StepObserver {
+  return { started: ignore, stepped, stopped: ignore, diskChanged: ignore };
+}

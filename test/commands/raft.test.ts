@@ -120,7 +120,7 @@ describe("RAFT.NODE", () => {
     [["REPLACE", "3", "4"], "-ERR wrong number of arguments for 'raft.node' command"],
     [["REPLACE", "3", "4", "h:1", clusterId, "0"], "-ERR invalid argument"],
     [
-      ["REPLACE", "3", "4", "h:1", clusterId, "2", "x"],
+      ["REPLACE", "3", "4", "h:1", clusterId, "2", "name", "x"],
       "-ERR wrong number of arguments for 'raft.node' command",
     ],
     [["REPLACE", "0", "4", "h:1"], "-ERR invalid node id"],

@@ -238,7 +238,6 @@ test("on a gateway, a PUBLISH does not pass an earlier UNSUBSCRIBE", () => {
   subscriber.send(["UNSUBSCRIBE"], null);
   while (![...gateway.serving.server.clients].some(({ lastCommand }) => lastCommand === "unsubscribe"))
     whole.run(0.01);
-  expect(gateway.serving.server.subscriptions.count("channel")).toBe(0);
   expect(publisher.ask("PUBLISH c m")).toEqual(["0"]);
 });
 

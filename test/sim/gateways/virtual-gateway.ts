@@ -24,6 +24,8 @@ export class VirtualGateway {
   /** As of a `VirtualMachine`. The process itself takes none. */
   readonly memory = { limitBytes: Infinity, otherBytes: 0 };
   serving: GatewayAssembly;
+  /** Runs a callback as the current process. */
+  run: Station["run"];
   readonly #options: VirtualGatewayOptions;
   readonly #world: VirtualWorld;
   /** Changes when a process starts or ends. */
@@ -50,6 +52,7 @@ export class VirtualGateway {
       if (this.#delayed === null) callback();
       else this.#delayed.push(() => run(callback));
     };
+    this.run = run;
     const station: Station = { name, busyMs: 0, run };
     const config = new Config();
     loadSettings(config, { role: "gateway", ...settings });

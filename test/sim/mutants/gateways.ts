@@ -57,7 +57,7 @@ export const gateways: readonly Mutant[] = [
   }),
   ofReads("write-passes-unlogged-read", "a leader runs a write behind a read that it has not logged", {
     file: "forwarding/proxy-target.ts",
-    find: "if (isWrite && this.#unloggedCount > 0) return false;",
+    find: "if (found.isWrite && this.#unloggedCount > 0) return false;",
     replace: "",
   }),
   lasting("timeout-despite-progress", "a forwarded read times out while the bytes of its reply arrive", {
@@ -70,8 +70,8 @@ export const gateways: readonly Mutant[] = [
     "forwarded commands wait at a former leader that is cut off from the other nodes",
     {
       file: "forwarding/proxy-target.ts",
-      find: "if (clients.hasOpenRequests)",
-      replace: "if (clients.hasOpenRequests && waitMs < 0)",
+      find: "if (clients.hasOpenRequests)\n",
+      replace: "if (clients.hasOpenRequests && waitMs < 0)\n",
     },
     {
       file: "gateway/shard-watch.ts",

@@ -142,6 +142,38 @@ test("PartSender begins a large message although smaller and larger ones of abou
 });
 
 test.each([
+  [200_000, false],
+  [200_000, true],
+  [900_000, true],
+])(
+  "PartSender begins only as many messages of %d bytes as the receiver can hold; with pauses: %p",
+  (size, pauses) => {
+    const clientCount = 300;
+    let [begunBytes, peakBytes, endedCount] = [0, 0, 0];
+    const send = (_type, [clientId, offset, sizeBytes], [part]) => {
+      if (offset === 0) peakBytes = Math.max(peakBytes, (begunBytes += sizeBytes));
+      if (offset === 0) sender.queueOf(clientId).isPaused = pauses;
+      if (offset + part.length < sizeBytes) return;
+      begunBytes -= sizeBytes;
+      endedCount++;
+    };
+    const sender = new PartSender({ send }, 1000 * megabyte);
+    const bytes = new Uint8Array(size);
+    for (let clientId = 1; clientId <= clientCount; clientId++) {
+      sender.queueOf(clientId).batch.response({ kind: "reply", requestId: 1, bytes });
+      sender.queueOf(clientId).added({});
+    }
+    for (let nowMs = 0, sentBytes = 0, hasSent = true; hasSent; nowMs++) {
+      sender.window.fitInto(16 * megabyte);
+      hasSent = sender.send(nowMs);
+      sender.window.acknowledge((sentBytes += sender.window.transitBytes), nowMs + 1);
+    }
+    expect(peakBytes).toBeLessThan(megabyte + size + 100);
+    expect(endedCount).toBeGreaterThanOrEqual(clientCount - (pauses ? Math.floor(megabyte / size) : 0));
+  },
+);
+
+test.each([
   [
     "too many bytes",
     [

@@ -15,6 +15,8 @@ const validMs = 1000;
 /** One for each direction of a link. */
 export class FlowWindow {
   sizeBytes = firstWindowBytes;
+  /** The largest size that the memory allows, whatever the line delivers. */
+  affordableBytes = windowBytesMax;
   #sentBytes = 0;
   #acknowledgedBytes = 0;
   #shortestMs = Infinity;
@@ -46,10 +48,9 @@ export class FlowWindow {
 
   /** What is in transit waits in the sender while the socket is full, and reaches the receiver after a pause. `spareBytes` is as in `MemoryBudget`. */
   fitInto(spareBytes: number): void {
-    this.sizeBytes = Math.min(
-      this.sizeBytes,
-      Math.max(firstWindowBytes, Math.floor(spareBytes * memoryShare)),
-    );
+    const shareBytes = Math.floor(Math.min(spareBytes, usefulSpareBytesMax) * memoryShare);
+    this.affordableBytes = Math.max(firstWindowBytes, shareBytes);
+    this.sizeBytes = Math.min(this.sizeBytes, this.affordableBytes);
   }
 
   /** A part has been sent, which the receiver acknowledges at once. */

@@ -116,9 +116,9 @@ export class PartReceiver {
   #fill(message: BegunMessage, part: Uint8Array): void {
     const { bytes, copyBytes, filled, sizeBytes, state } = message;
     if (state !== "dropped") bytes.set(part, filled);
-    if (state === "needed") return;
     recordGarbage(2 * part.length);
     const memory = this.#memory;
+    if (state === "needed") return memory.record(2 * part.length);
     const hasMemory = memory.take(2 * part.length);
     if (state === "dropped") return;
     if (filled + part.length < sizeBytes ? hasMemory : memory.take(copyBytes)) return;

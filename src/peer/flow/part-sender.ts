@@ -31,6 +31,8 @@ export class PartSender {
   readonly #queues = new Map<number, ClientQueue>();
   /** The sizes of the messages that have been sent in part. */
   #begunBytes = 0;
+  /** The same for those below `largeMessageBytesMin`, which the receiver has to hold whole. */
+  #collectedBytes = 0;
   /**
    * What small items may still take while queues wait for the window; Infinity while none does. Each part adds its own size, so the queues
    * get at least half of the line. Further small items take their turns among them.
@@ -86,7 +88,7 @@ export class PartSender {
     this.#queues.delete(clientId);
     this.#held.delete(clientId);
     if (message === undefined || message.offset === 0) return;
-    this.#begunBytes -= message.sizeBytes;
+    this.#countBegun(message.sizeBytes, -1);
     this.#link.send(frameType.proxyPart, [clientId, 0, 0, 0]);
   }
 
@@ -99,8 +101,9 @@ export class PartSender {
     const partBytes = Math.min(partBytesMax, Math.floor(window.sizeBytes / partsPerWindow));
     for (let skipped = 0; skipped < this.#queues.size && window.transitBytes < window.sizeBytes;) {
       const queue = this.#queues.values().next().value!;
-      this.#queues.delete(queue.clientId);
-      const hasSent = !isHeldBack(queue, ignored) && this.#sendPart(queue, partBytes);
+      const maySend = this.#keepsTurn(queue) || !isHeldBack(queue, ignored);
+      const hasSent = maySend && this.#sendPart(queue, partBytes);
+      if (!this.#keepsTurn(queue)) this.#queues.delete(queue.clientId);
       if (queue.isPaused || queue.sizeBytes > 0) this.#queues.set(queue.clientId, queue);
       if (hasSent) window.measure(nowMs);
       if (hasSent && queue.partSent !== null) drained.add(queue.partSent);
@@ -112,6 +115,20 @@ export class PartSender {
     this.#passBytes = isWaiting ? Math.min(this.#passBytes + sentBytes, window.sizeBytes / 2) : Infinity;
     for (const partSent of drained) partSent();
     return window.transitBytes > before;
+  }
+
+  /**
+   * While the receiver holds more incomplete messages than it can afford, the message at hand is completed before another begins, even if
+   * its client is paused. So the receiver holds at most one message more than that, for any number of clients.
+   */
+  #keepsTurn({ begunBytes }: ClientQueue): boolean {
+    const isCollected = begunBytes > 0 && begunBytes < largeMessageBytesMin;
+    return isCollected && this.#collectedBytes > this.window.affordableBytes;
+  }
+
+  #countBegun(sizeBytes: number, sign: 1 | -1): void {
+    this.#begunBytes += sign * sizeBytes;
+    if (sizeBytes < largeMessageBytesMin) this.#collectedBytes += sign * sizeBytes;
   }
 
   /** The receiver keeps each begun message in memory. One waits only for those of about its size, which do not delay it much. */
@@ -141,10 +158,10 @@ export class PartSender {
         return false;
       }
       this.#held.delete(clientId);
-      this.#begunBytes += sizeBytes;
+      this.#countBegun(sizeBytes, 1);
     }
     const part = queue.takePart(bytesMax);
-    if (message.offset === sizeBytes) this.#begunBytes -= sizeBytes;
+    if (message.offset === sizeBytes) this.#countBegun(sizeBytes, -1);
     this.window.sent(part.length);
     this.#link.send(frameType.proxyPart, [queue.clientId, offset, sizeBytes, count], [part]);
     return true;

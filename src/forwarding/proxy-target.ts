@@ -5,6 +5,7 @@
 
 import { argumentsOf, stringsOf } from "../base/argument-views.ts";
 import { asBytes, ByteRange, equalsString } from "../base/byte-range.ts";
+import { recordGarbage } from "../base/command-garbage.ts";
 import type { Recipient } from "../peer/proxy-sender.ts";
 import { isLoggable, loggedFormOf, replyOfLoggedRead, transactionHead } from "./logged-reads.ts";
 import { answerTexts } from "../shard-entries/cross-shard/parts.ts";
@@ -41,6 +42,9 @@ import type { ProxyTargetOptions, TargetSession } from "./proxy-target-options.t
 
 /** From this size on, a reply is encoded as it is sent. */
 const lazyBytesMin = 256 * 1024;
+/** A smaller reply is copied so often on its way to the link and to the kept replies. Only garbage collection frees those copies. */
+const replyCopies = 4;
+const recordedBytesMin = 4096;
 const noBytes = new Uint8Array(0);
 
 /** Reused for every reply. */
@@ -292,6 +296,7 @@ class ProxiedClient implements Requester, Recipient {
       else if (!request.standsForRead) this.#respond(sentReply);
       else this.#respond({ ...sentReply, bytes: replyOfLoggedRead(asBytes(bytes)) });
     }
+    if (bytes.length >= recordedBytesMin) recordGarbage(replyCopies * bytes.length);
     bytes.clear();
     request.release();
     if (this.#waiting.length > 0) this.pump();

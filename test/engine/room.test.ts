@@ -107,9 +107,33 @@ test("the replies of one entry share its room", () => {
   const keys = Array.from({ length: 10 }, (_, at) => `k${at}`);
   for (const key of keys) replica.one(null, ["RPUSH", key, job]);
   const replies = replica.entry(free(11), ...keys.map((key) => `RPOP ${key}`));
-  expect(replies.map((reply) => reply.startsWith(needs))).toEqual(keys.map((_, at) => at >= 5));
-  expect(replica.one(null, "DBSIZE")).toBe("(integer) 5");
+  expect(replies.map((reply) => reply.startsWith(needs))).toEqual(keys.map((_, at) => at >= 3));
+  expect(replica.one(null, "DBSIZE")).toBe("(integer) 7");
 });
+
+test.each([5000, 240_000, 2_000_000])(
+  "pops of %d bytes share the room of all entries in flight",
+  (sizeBytes) => {
+    const replica = new Replica();
+    const count = Math.ceil((60 * megabyte) / sizeBytes);
+    const element = "x".repeat(sizeBytes);
+    replica.one(null, ["RPUSH", "jobs", ...Array.from({ length: count }, () => element)]);
+    const given = { ...free(40), baseBytes: replica.keyspace.dataBytes };
+    const popMegabytes = () => {
+      const replies = replica.entry(
+        given,
+        ...Array.from({ length: count / 2 }, () => "LPOP jobs"),
+        "RPUSH n 1",
+        "LPOP n",
+      );
+      expect(replies.at(-1)).toBe('"1"');
+      return (replies.filter((reply) => reply.length > sizeBytes).length * sizeBytes) / megabyte;
+    };
+    expect(popMegabytes()).toBeWithin(19, 22);
+    // An entry can always reply with so much.
+    expect(popMegabytes()).toBeLessThan(9);
+  },
+);
 
 test("a feed on other keys does not multiply a result", () => {
   const replica = new Replica();

@@ -75,6 +75,8 @@ export class AllowanceInUse {
   /** What earlier entries have left of the allowance. */
   dataBytes = Infinity;
   workBytes = Infinity;
+  /** What earlier entries have removed from the data since the leader measured. It may be in replies that have not been sent. */
+  removedBytes = 0;
   readonly #keyspace: Keyspace;
   /** The size of each database and of the definitions when their growth was last asked for. */
   readonly #seenBytes = new Float64Array(databaseCount);
@@ -91,7 +93,9 @@ export class AllowanceInUse {
     if (allowance === null) return;
     this.#seenBytes.fill(0);
     this.#seenDefinitionBytes = 0;
-    const earlierBytes = Math.max(0, this.growthOfAll() - allowance.baseBytes) * memoryFactor;
+    const grownBytes = this.growthOfAll() - allowance.baseBytes;
+    const earlierBytes = Math.max(0, grownBytes) * memoryFactor;
+    this.removedBytes = Math.max(0, -grownBytes);
     this.dataBytes = leftOf(allowance.dataBytes, earlierBytes, 2 * entryBytes);
     this.workBytes = leftOf(allowance.workBytes, earlierBytes, 2 * entryBytes);
   }

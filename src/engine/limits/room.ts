@@ -68,6 +68,10 @@ const replyFactor = 4;
 /** The replies of an entry wait together. So each byte of earlier ones takes this share from `workBytesMin`, down to `leastBytes`. */
 const earlierReplyShare = 1 / 8;
 const leastBytes = 256 * 1024;
+/** Replies add up, unlike other temporary memory, so for them that minimum shrinks further. */
+const leastReplyBytes = 1024;
+/** Up to this size, replies that wait count twice: their copies are kept for a change of leader, or have yet to be collected as garbage. */
+const replyCopyBytesMax = 24 * megabyte;
 
 /** One for each `Execution`. Without an allowance, it limits only the size of replies. */
 export class Room implements OperationRoom {
@@ -195,7 +199,11 @@ export class Room implements OperationRoom {
   hasPlentyFor(dataBytes: number): boolean {
     return (
       replyFactor * dataBytes <=
-      Math.min(this.leftBytes / this.#copyCount, this.#replyBytesMax, this.#heldBytesMax)
+      Math.min(
+        Math.min(this.leftBytes, this.#replyRoomBytes - this.#replyBytes) / this.#copyCount,
+        this.#replyBytesMax,
+        this.#heldBytesMax,
+      )
     );
   }
 
@@ -207,9 +215,12 @@ export class Room implements OperationRoom {
   /** The error reply unless the operation's reply may grow by `bytes`. */
   refusalOfReply(bytes: number): string | null {
     if (!this.isLimited) return null;
-    return this.#replyBytes / this.#copyCount + bytes > this.#replyBytesMax
-      ? workErrorFor.replyTooLong(this.#replyBytesMax)
-      : (this.refusalOfSender(bytes) ?? this.refusalWith(bytes * this.#copyCount));
+    const allBytes = this.#replyBytes + bytes * this.#copyCount;
+    if (allBytes / this.#copyCount > this.#replyBytesMax)
+      return workErrorFor.replyTooLong(this.#replyBytesMax);
+    const refusal = this.refusalOfSender(bytes) ?? this.refusalWith(bytes * this.#copyCount);
+    if (refusal !== null || allBytes <= this.#replyRoomBytes) return refusal;
+    return errorFor.needsMemory(allBytes, this.#replyRoomBytes);
   }
 
   /** The error reply unless the sender of the operation can hold `bytes` beside the reply so far. */
@@ -318,8 +329,20 @@ export class Room implements OperationRoom {
   }
 
   #temporaryBytesMax(freeBytes: number): number {
-    const minBytes = Math.max(leastBytes, workBytesMin - this.#earlierReplyBytes * earlierReplyShare);
-    return Math.max(minBytes, freeBytes - this.scriptBytes);
+    return Math.max(leastBytes, this.#grantedBytes, freeBytes - this.scriptBytes);
+  }
+
+  /** What the operation's reply may take beside those that may still be waiting. */
+  get #replyRoomBytes(): number {
+    if (!this.isOn) return Infinity;
+    const { removedBytes } = this.#entry;
+    const copyBytes = Math.min(removedBytes + this.#earlierReplyBytes, replyCopyBytesMax);
+    return Math.max(leastReplyBytes, this.#grantedBytes, this.#workBytes - removedBytes - copyBytes);
+  }
+
+  /** What an operation may take although the allowance is used up. */
+  get #grantedBytes(): number {
+    return workBytesMin - this.#earlierReplyBytes * earlierReplyShare;
   }
 
   get #temporaryBytes(): number {

@@ -398,6 +398,11 @@ export class ClientConnection implements WindowedInput {
   }
 
   /** As in `ClientOutput`. */
+  get mayHoldReplies(): boolean {
+    return this.#out.mayHoldReplies;
+  }
+
+  /** As in `ClientOutput`. */
   get isWithinReply(): boolean {
     return this.#out.isWithinReply;
   }

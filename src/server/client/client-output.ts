@@ -24,6 +24,9 @@ const stalled = { bytesMin: 256 * 1024, msMin: 30_000 } as const;
 /** What the buffers of 10,000 idle clients can take, twice. With less memory left, a client keeps no large one. */
 const keptBuffersBytes = 320 * 1024 * 1024;
 
+/** With less than so many margins left, no reply waits for later ones. */
+const holdingMargins = 2;
+
 /** While a reply passes through in parts, the leader is paused above so many unsent bytes. */
 const partsBytesMax = stalled.bytesMin;
 
@@ -122,6 +125,11 @@ export class ClientOutput {
   get isFull(): boolean {
     const { sizeBytes } = this.#buffer;
     return this.#isTooMuch(sizeBytes) || (this.#parts !== null && sizeBytes > partsBytesMax);
+  }
+
+  /** Enough memory is left to keep replies that could be sent. `isFull` limits each client, but not their sum. */
+  get mayHoldReplies(): boolean {
+    return this.#memory.spareBytes > holdingMargins * this.#memory.marginBytes;
   }
 
   /** The last reply in the buffer is incomplete. */

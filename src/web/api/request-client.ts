@@ -37,6 +37,9 @@ interface AcceptedToken {
   readonly clusterPassword: string | null;
 }
 
+/** So many bytes of replies may always wait for later ones: a streamed response would take more memory. */
+const heldBytesMin = 16 * 1024;
+
 /** Call `connect` first, and `close` at the end. */
 export class RequestClient implements ClientSocket {
   /** An HTTP client cannot follow a redirection to a RESP port. */
@@ -74,9 +77,11 @@ export class RequestClient implements ClientSocket {
     return inputBytes + (this.#reader?.heldBytes ?? 0);
   }
 
-  /** The client runs no more commands until replies have been taken. */
-  get isOutputFull(): boolean {
-    return this.#client?.connection.isOutputFull === true;
+  /** Whether its replies must be sent without waiting for later ones. The reader holds `takenBytes` of them. */
+  holdsTooMuch(takenBytes: number): boolean {
+    if (this.#client === null) return false;
+    const { connection, outputBytes } = this.#client;
+    return connection.isOutputFull || (!connection.mayHoldReplies && outputBytes + takenBytes > heldBytesMin);
   }
 
   /** The last reply arrives in parts, and its rest comes only as these are taken. */

@@ -7,6 +7,7 @@
 // do on a connection, and there is no second copy of them.
 
 import type { Clock } from "../../base/clock.ts";
+import { recordGarbage } from "../../base/command-garbage.ts";
 import type { ReplyReader, RequestClient } from "./request-client.ts";
 import type { ResponseBytes } from "./response-bytes.ts";
 
@@ -17,7 +18,7 @@ export interface BodyFormat {
   readonly isComplete: boolean;
   /** The memory that it takes besides `output`. */
   readonly heldBytes: number;
-  /** Whether the response can begin. With `isBufferFull`, no more commands run until replies have been taken. */
+  /** Whether the response can begin. With `isBufferFull`, the replies so far must not wait for later ones. */
   canBegin(isBufferFull: boolean): boolean;
   inspect(chunk: Buffer): void;
   /** The reply that has been inspected in part has to be encoded before its rest arrives. */
@@ -38,6 +39,8 @@ export interface ResponseBodyOptions {
 
 /** After so much, other sockets have their turn. */
 const turnBytesMax = 1024 * 1024;
+/** The chunk, and the strings from which it was encoded. */
+const chunkCopies = 3;
 
 const noBytes = Buffer.alloc(0);
 
@@ -151,6 +154,7 @@ export class ResponseBody implements ReplyReader {
     const { format, waitsFor } = this.#options;
     this.#sendingBytes = format.output.capacityBytes;
     this.#turnBytes += format.output.length;
+    recordGarbage(chunkCopies * format.output.length);
     waitsFor("receiver");
     if (format.output.length > 0) controller.enqueue(format.output.take());
     if (!format.isComplete) return;
@@ -160,7 +164,8 @@ export class ResponseBody implements ReplyReader {
 
   #whenReady(): Promise<void> | undefined {
     const { client, format } = this.#options;
-    if (!format.canBegin(client.isOutputFull)) return this.#progress().then(() => this.#whenReady());
+    if (!format.canBegin(client.holdsTooMuch(format.output.length)))
+      return this.#progress().then(() => this.#whenReady());
     client.holdInput(0);
     return undefined;
   }

@@ -95,3 +95,27 @@ if (canLimitMemory())
       expect(killed()).toEqual([]);
     },
   );
+
+if (canLimitMemory())
+  long(scenario)("a gateway of 100 MB delivers the pops of many HTTP pipelines at once", async (place) => {
+    const [httpPort] = freePorts(1);
+    const { gateway, killed } = await smallCluster(place, {
+      megabytes: 2048,
+      machineCount: 1,
+      gatewayMegabytes: 100,
+      gatewayFlags: ["--http-port", String(httpPort)],
+    });
+    const client = await gateway.connect();
+    const job = "j".repeat(900_000);
+    for (let count = 0; count < 240; count++) await client.ask("RPUSH", "jobs", job);
+    const popThree = async () => {
+      const response = await fetch(`http://127.0.0.1:${httpPort}/pipeline`, {
+        method: "POST",
+        headers: { authorization: "Bearer any" },
+        body: JSON.stringify(range(3, () => ["LPOP", "jobs"])),
+      });
+      return (await response.json()).filter(({ result }) => result === job).length;
+    };
+    expect(await Promise.all(range(80, popThree))).toEqual(range(80, () => 3));
+    expect(killed()).toEqual([]);
+  });

@@ -6,6 +6,11 @@ import type { ResponseBytes } from "./response-bytes.ts";
 import { characterLengthOf, Utf8Check } from "./utf8-check.ts";
 
 const noBytes = Buffer.alloc(0);
+/** Six characters for each byte from 0x80 on. */
+const escapeLength = 6;
+const escapes = Buffer.from(
+  Array.from({ length: 0x80 }, (_, at) => `\\udc${(0x80 + at).toString(16)}`).join(""),
+);
 
 /** One for each such reply. */
 export class ByteEscapes {
@@ -32,7 +37,8 @@ export class ByteEscapes {
       if (this.#utf8.end()) at = end;
       else {
         output.escaped(bytes, from, at);
-        output.text(`\\udc${bytes[at]!.toString(16)}`);
+        const escapeFrom = (bytes[at]! - 0x80) * escapeLength;
+        output.copy(escapes, escapeFrom, escapeFrom + escapeLength);
         this.hasEscaped = true;
         from = ++at;
       }

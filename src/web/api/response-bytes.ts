@@ -122,8 +122,11 @@ export class ResponseBytes {
   #reserve(count: number): void {
     const needed = this.#length + count;
     if (needed <= this.#bytes.length) return;
-    const ampleBytes = Math.min(Math.max(firstCapacityBytes, 4 * needed), fullCapacityBytes);
-    const grown = Buffer.allocUnsafeSlow(Math.max(ampleBytes, needed));
+    // Escapes make a token up to six times as long, and it may be written in many small pieces.
+    const capacityBytesMax = needed <= fullCapacityBytes ? fullCapacityBytes : needed + (needed >>> 1);
+    const grown = Buffer.allocUnsafeSlow(
+      Math.min(Math.max(firstCapacityBytes, 4 * needed), capacityBytesMax),
+    );
     if (this.#length > 0) this.#bytes.copy(grown, 0, 0, this.#length);
     this.#bytes = grown;
   }

@@ -5,8 +5,10 @@ import { isUtf8 } from "node:buffer";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { httpErrors } from "../../../src/resp/http-errors.ts";
 import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
+import { ByteEscapes } from "../../../src/web/api/byte-escapes.ts";
 import { EventStream } from "../../../src/web/api/event-stream.ts";
 import { ReplyJson } from "../../../src/web/api/reply-json.ts";
+import { ResponseBytes } from "../../../src/web/api/response-bytes.ts";
 import { Utf8Check } from "../../../src/web/api/utf8-check.ts";
 import { sized } from "../../support/long-tests.ts";
 
@@ -145,6 +147,20 @@ test("ReplyJson loses no byte of a reply that it has begun, wherever that is cut
     const isValid = texts.every((text) => isUtf8(bytesOf(text)));
     expect([seed, result.map(unescaped), error === undefined]).toEqual([seed, texts, isValid]);
   }
+});
+
+test("ByteEscapes copies the output a few times at most when a token takes it beyond a chunk", () => {
+  const output = new ResponseBytes();
+  output.text("a".repeat(65_000));
+  const escapes = new ByteEscapes(output);
+  const capacities = new Set();
+  for (let count = 0; count < 8192; count++) {
+    escapes.write(bytesOf("\xff"), true);
+    capacities.add(output.capacityBytes);
+  }
+  expect(capacities.size).toBeLessThan(4);
+  expect(output.capacityBytes).toBeLessThan(2 * output.length);
+  expect(output.take().latin1Slice(65_000)).toBe("\\udcff".repeat(8192));
 });
 
 test("EventStream writes one line for each message, wherever the replies are cut", () => {

@@ -286,9 +286,11 @@ export class Room implements OperationRoom {
     return savepoint === null ? null : this.refusalWith(0);
   }
 
-  /** To be called at the end of an operation with a savepoint. Returns as `endCommand`. */
-  refusalAtEnd(): string | null {
-    return !this.isOn || this.#keeps(this.#netBytes) ? null : this.#entry.shortage;
+  /** To be called at the end of an operation with a savepoint. `foreignBytes` of what it has added leave for other shards. Returns as `endCommand`. */
+  refusalAtEnd(foreignBytes: number): string | null {
+    if (!this.isOn) return null;
+    const ownBytes = Math.min(this.#netBytes, (this.#addedBytes - foreignBytes) * memoryFactor);
+    return this.#keeps(ownBytes) ? null : this.#entry.shortage;
   }
 
   /** The operation's savepoint has ended. */

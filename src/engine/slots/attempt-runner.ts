@@ -94,7 +94,9 @@ export class AttemptRunner {
 
   /** Stops the running attempt if the data that it has added so far could not stay. */
   checkEnd(): void {
-    if (this.isLimited && this.#obstacle === null) this.stopAtLimit(this.#context.room.refusalAtEnd());
+    if (!this.isLimited || this.#obstacle !== null) return;
+    const { part, room } = this.#context;
+    this.stopAtLimit(room.refusalAtEnd(part?.foreignBytes?.() ?? 0));
   }
 
   /** Ends the running attempt, if there is one: its changes stay, and so do those of the rest of its work. */

@@ -85,6 +85,8 @@ export interface PartScope {
   readonly isDecided?: boolean;
   /** The part is one script, and `caller.noMemory` may stand for the `maxmemory` of another shard. */
   readonly mayBeAboveMaxmemory?: boolean;
+  /** The size that the keys of other shards have here. They leave again, so they use none of this shard's reserves. */
+  readonly foreignBytes?: () => number;
   /** A slot migration repeats a call on its copy of one key, so the call must leave the keys that are linked to it alone. */
   readonly isReplay?: true;
   /** The part is the whole transaction, and has one command. */

@@ -16,7 +16,7 @@ import type { AllKeys, Commit, Stub } from "./messages.ts";
 import { type Finder, NeedsFinder } from "./needs.ts";
 import { runCalls } from "./parts.ts";
 import { type PartResult, scopeOf, type StoredPart } from "./stored-parts.ts";
-import { prefixOfCalls, sizeOfKeys, tooLargeError, travelBytesMax } from "./travelling-values.ts";
+import { prefixOfCalls, tooLargeError, travelBytesMax } from "./travelling-values.ts";
 import { ValueNeedsFinder } from "./value-needs.ts";
 
 export interface GatheredResult extends PartResult {
@@ -65,8 +65,8 @@ export class GatheredRound {
   readonly #flushes: InnerCall[] = [];
   /** The keys of each shard that is short of space, and by how much they may grow. */
   readonly #limited: readonly { readonly keys: readonly NamedKey[]; readonly growthBytesMax: number }[];
-  /** For each of those, the size that its keys may have at the end. */
-  #sizesMax: readonly number[] = [];
+  /** For each of those shards, the sizes of its keys at the start. */
+  #startSizes: readonly (readonly number[])[] = [];
   /** As in `PartScope`. A shard whose machine is full lets its keys grow by little. */
   readonly #mayBeAboveMaxmemory: boolean;
   #view: AllShardsView | undefined;
@@ -101,8 +101,8 @@ export class GatheredRound {
     const { effects, keyspace } = context;
     const gathering = this.#gathering;
     keyspace.atTime(atMs, () => gathering.begin(effects, this.#stubs ?? []));
-    this.#sizesMax = this.#limited.map(
-      ({ growthBytesMax, keys }) => keyspace.atTime(atMs, () => sizeOfKeys(keyspace, keys)) + growthBytesMax,
+    this.#startSizes = this.#limited.map(({ keys }) =>
+      keyspace.atTime(atMs, () => keys.map((key) => gathering.stubs.sizeOf(key))),
     );
     const hasStubs = this.#stubs !== null;
     if (this.#allKeys !== null)
@@ -116,6 +116,7 @@ export class GatheredRound {
       refusalOf: this.#refusalOf,
       allShards: this.#view,
       mayBeAboveMaxmemory: this.#mayBeAboveMaxmemory,
+      foreignBytes: () => gathering.foreignBytes,
       ...(finder !== null && { stubTypeOf: stubs.typeOf, isGuessing: finder.isGuessing }),
     };
     return context.within(scope, () => {
@@ -163,13 +164,25 @@ export class GatheredRound {
     const failure = this.#finder.needs ?? refusal;
     if (failure !== null) return failure;
     if (this.#changesReadOnlyKey) return crossShardErrors.gatewayMayNotChange;
-    if (this.#limited.some(({ keys }, at) => sizeOfKeys(this.#context.keyspace, keys) > this.#sizesMax[at]!))
+    if (
+      this.#limited.some(
+        ({ growthBytesMax, keys }, at) => this.#growthOf(keys, this.#startSizes[at]!) > growthBytesMax,
+      )
+    )
       return errorFor.transactionDiscarded(errors.outOfMemory);
     const { changedBytes } = this.#gathering;
     // The changed keys go to the coordinator together with the replies.
     return changedBytes > travelBytesMax
       ? this.#tooLargeError()
       : this.#context.room.refusalOfSender(changedBytes);
+  }
+
+  /** A flush also removes keys of unknown size, so the keys that are added to a flushed database do not count. */
+  #growthOf(keys: readonly NamedKey[], startSizes: readonly number[]): number {
+    return keys.reduce((sum, named, at) => {
+      const isFlushed = this.#view?.isFlushed(this.#context.keyspace.db(named.dbIndex)) === true;
+      return sum + (isFlushed ? 0 : this.#gathering.stubs.sizeOf(named)) - startSizes[at]!;
+    }, 0);
   }
 
   /** A flush needs no permission for keys, and each shard repeats it. */

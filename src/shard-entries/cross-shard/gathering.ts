@@ -160,6 +160,11 @@ export class Gathering {
     return this.changedBytes > travelBytesMax;
   }
 
+  /** The size that the other shards' keys have here. */
+  get foreignBytes(): number {
+    return this.#gathered.reduce((sum, { keys }) => sum + sizeOfKeys(this.#keyspace, keys), 0);
+  }
+
   /** The size of the keys that are sent back. */
   get changedBytes(): number {
     const changed = this.#gathered.flatMap(({ keys }) => keys.filter((key) => this.#hasChanged(key)));

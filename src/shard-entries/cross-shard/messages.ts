@@ -98,6 +98,8 @@ export interface KeyExpiry extends NamedKey {
 /** An existing key without its value (stubs.ts). */
 export interface Stub extends KeyExpiry {
   readonly type: ValueType;
+  /** As MEMORY USAGE counts. It is sent only behind a limit on growth, and 0 means unknown. */
+  readonly sizeBytes?: number;
 }
 
 /** What a round has lacked. It was rolled back, and has kept its locks. */
@@ -304,14 +306,15 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
   writeNeeds(writer, needs).flag(isFull === true);
   if (stubbed == null) return writer.texts;
   writeStubs(writer, stubbed.stubs).number(stubbed.guessedBytes);
-  return (growthBytesMax === undefined ? writer : writer.number(growthBytesMax)).texts;
+  if (growthBytesMax !== undefined) writeSizes(writer.number(growthBytesMax), stubbed.stubs);
+  return writer.texts;
 }
 
 /** The inverse of `preparedTexts`. */
 export function readPrepared(reader: TextReader): Prepared {
   const replyBytes = reader.skips(replyBytesWord) ? reader.number() : undefined;
   const outcome = reader.text();
-  return {
+  const prepared: Prepared = {
     ...(replyBytes !== undefined && { replyBytes }),
     outcome: outcome === "prepared" || outcome === "changed" ? outcome : "stale",
     clockMs: reader.number(),
@@ -327,6 +330,9 @@ export function readPrepared(reader: TextReader): Prepared {
     stubbed: reader.isAtEnd ? null : { stubs: readStubs(reader), guessedBytes: reader.number() },
     growthBytesMax: reader.isAtEnd ? undefined : reader.number(),
   };
+  const { stubbed } = prepared;
+  if (stubbed == null || reader.isAtEnd) return prepared;
+  return { ...prepared, stubbed: { ...stubbed, stubs: readSizes(reader, stubbed.stubs) } };
 }
 
 /** As a home stores it in a decision, and RAFT.FINISH carries it. */
@@ -387,8 +393,9 @@ export function commitArgs(clockMs: number, commit: Commit): readonly string[] {
   if (commit.stubs == null) return writer.texts;
   writeStubs(writer, commit.stubs);
   const limits = [...(commit.growthLimits ?? [])];
-  if (limits.length > 0) writer.list(limits, ([shardId, bytes]) => writer.text(shardId).number(bytes));
-  return writer.texts;
+  if (limits.length === 0) return writer.texts;
+  writer.list(limits, ([shardId, bytes]) => writer.text(shardId).number(bytes));
+  return writeSizes(writer, commit.stubs).texts;
 }
 
 /** It follows the id, where older builds expect a number. */
@@ -401,7 +408,7 @@ export function withReadOnlyKeys(args: readonly string[], keys: readonly NamedKe
 
 /** Reads a RAFT.COMMIT after its clock. */
 export function readCommit(reader: TextReader): Commit {
-  return {
+  const commit: Commit = {
     id: reader.text(),
     readOnly: reader.skips(readOnlyWord) ? reader.keys() : null,
     endings: new Map(reader.list(() => [reader.text(), readEnding(reader)] as const)),
@@ -417,6 +424,9 @@ export function readCommit(reader: TextReader): Commit {
     stubs: reader.isAtEnd ? null : readStubs(reader),
     growthLimits: new Map(reader.isAtEnd ? [] : reader.list(() => [reader.text(), reader.number()] as const)),
   };
+  return commit.stubs == null || reader.isAtEnd
+    ? commit
+    : { ...commit, stubs: readSizes(reader, commit.stubs) };
 }
 
 /** The RAFT.RENEW for a participant. Nothing is ordered after it, so it has no time. */
@@ -524,6 +534,15 @@ function readStubs(reader: TextReader): readonly Stub[] {
     reader.isValid &&= Object.hasOwn(valueTypes, type);
     return { ...expiry, type: type as ValueType };
   });
+}
+
+function writeSizes(writer: TextWriter, stubs: readonly Stub[]): TextWriter {
+  return writer.list(stubs, ({ sizeBytes }) => writer.number(sizeBytes ?? 0));
+}
+
+function readSizes(reader: TextReader, stubs: readonly Stub[]): readonly Stub[] {
+  const sizes = reader.list(() => reader.number());
+  return stubs.map((stub, at) => ({ ...stub, sizeBytes: sizes[at] ?? 0 }));
 }
 
 function writeKeysOfShards(writer: TextWriter, { counts, names }: KeysOfShards): TextWriter {

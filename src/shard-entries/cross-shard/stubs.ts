@@ -12,7 +12,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { ValueType } from "../../values/value.ts";
 import type { Prepare, Stub, StubRequest } from "./messages.ts";
-import { refusalOfTypes, typesOfKeys } from "./travelling-values.ts";
+import { refusalOfTypes, sizeOfKeys, travelBytesMax, typesOfKeys } from "./travelling-values.ts";
 
 /** The keys of the call whose values it may need. A script needs none by itself. */
 export function keysReadBy(
@@ -66,7 +66,7 @@ export function selectValues(
     // Whether such a hash still exists depends on the command that asks.
     if (lastFieldMs <= keyspace.clockMs) whole.push(named);
     else {
-      stubs.push({ ...named, type: entry.type, expireAtMs: entry.expireAtMs });
+      stubs.push({ ...named, type: entry.type, expireAtMs: entry.expireAtMs, sizeBytes: entry.recordBytes });
       emptyAtMs = Math.min(emptyAtMs, lastFieldMs);
     }
   }
@@ -86,7 +86,7 @@ export class Stubs {
   /** The value of every stub. The id of a round has random digits, so no client can store it. */
   readonly #marker: string;
   /** By `idOfKey`; also of those that were overwritten since. */
-  readonly #types = new Map<string, ValueType>();
+  readonly #stored = new Map<string, Stub>();
 
   constructor(keyspace: Keyspace, roundId: string) {
     this.#keyspace = keyspace;
@@ -97,15 +97,24 @@ export class Stubs {
     const database = this.#keyspace.db(stub.dbIndex);
     const entry = database.set(stub.key, this.#marker);
     if (stub.expireAtMs !== 0) database.setExpiry(entry, stub.expireAtMs);
-    this.#types.set(idOfKey(stub), stub.type);
+    this.#stored.set(idOfKey(stub), stub);
   }
 
   /** The type of the key's value on its shard; null unless the key is a stub now. */
   readonly typeOf = (named: NamedKey): ValueType | null => {
-    const type = this.#types.get(idOfKey(named));
+    const type = this.#stored.get(idOfKey(named))?.type;
     if (type === undefined) return null;
     const entry = this.#keyspace.db(named.dbIndex).peek(named.key, true);
     const mayBeMarker = entry?.type === "string" && entry.stringLength === this.#marker.length;
     return mayBeMarker && entry.value === this.#marker ? type : null;
   };
+
+  /**
+   * The size of the key on its shard. A coordinator of 0.19 passes on no sizes. Then a stub counts as large as a value can be that replaces
+   * it, so that no transaction is refused which leaves the shard smaller.
+   */
+  sizeOf(named: NamedKey): number {
+    if (this.typeOf(named) === null) return sizeOfKeys(this.#keyspace, [named]);
+    return this.#stored.get(idOfKey(named))!.sizeBytes || travelBytesMax;
+  }
 }

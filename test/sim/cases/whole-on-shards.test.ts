@@ -76,12 +76,9 @@ function siteWithJobs(settings) {
 test.each(["0", "1gb"])(
   "a script adds little to a shard whose machine is full, with maxmemory %s",
   (maxmemory) => {
-    const { talk, whole, world } = siteWithJobs({ maxmemory });
-    const { leader } = world.shards[1];
-    leave(leader, 20 * megabyte);
-    whole.run(500);
-    leave(leader, leader.process.node.member.memory.keptBytes - 100_000);
-    whole.run(500);
+    const site = siteWithJobs({ maxmemory });
+    const { talk } = site;
+    fillSecondShard(site);
     const outOfMemory = `-${errors.outOfMemory}`;
     expect(talk.ask("SET {b}k v", moveJob("{b}k", megabyte), "LLEN {a}jobs", "EXISTS {b}k")).toEqual([
       outOfMemory,
@@ -95,6 +92,65 @@ test.each(["0", "1gb"])(
     expect(talk.ask("LLEN {a}jobs", moveJob("{b}small", 100))).toEqual([`${500 - count}`, "100"]);
   },
 );
+
+/** The machine of the second shard is full. */
+function fillSecondShard({ whole, world }) {
+  const { leader } = world.shards[1];
+  leave(leader, 20 * megabyte);
+  whole.run(500);
+  leave(leader, leader.process.node.member.memory.keptBytes - 100_000);
+  whole.run(500);
+}
+
+/** It runs on the first shard, and stores 200 kB in `key` after the call `first`. */
+const store = (first, old, key) =>
+  `EVAL "local v = redis.call('get', KEYS[1]) redis.call('lpop', KEYS[2]) redis.call(${first}) return redis.call('set', KEYS[4], v:sub(1, 200000))" 4 {a}text {a}jobs ${old} ${key}`;
+
+test("a script stays if it leaves a full shard no larger, although the removed values do not travel", () => {
+  const site = siteWithJobs();
+  const { talk } = site;
+  talk.ask(...["1", "2", "3"].map((name) => `SETRANGE {b}${name} 300000 x`), "SET {b}small x");
+  fillSecondShard(site);
+  const outOfMemory = `-${errors.outOfMemory}`;
+  expect(
+    talk.ask(
+      store("'del', KEYS[3]", "{b}1", "{b}new"),
+      store("'exists', KEYS[3]", "{b}2", "{b}2"),
+      store("'exists', KEYS[3]", "{b}3", "{b}other"),
+      store("'del', KEYS[3]", "{b}small", "{b}other"),
+      "LLEN {a}jobs",
+      store("'flushall'", "{b}small", "{b}other"),
+    ),
+  ).toEqual(["OK", "OK", outOfMemory, outOfMemory, "498", "OK"]);
+});
+
+/** It runs on the second shard, which has the larger value. */
+const popAnd = (calls) =>
+  `EVAL "redis.call('lpop', KEYS[1]) redis.call('strlen', KEYS[2]) ${calls} return 1" 5 {b}jobs {b}text {a}text {a}k {b}k`;
+
+const storeIn = (key) =>
+  `local x = ('x'):rep(800000) redis.call('set', ${key}, x) redis.call('append', ${key}, x)`;
+
+test("the full shard that runs a script is charged for its own keys only", () => {
+  const site = siteOf(1);
+  const { talk } = site;
+  talk.ask(
+    `RPUSH {b}jobs ${"job ".repeat(500)}`,
+    "SETRANGE {b}text 6000000 x",
+    `SET {a}text ${"x".repeat(2 * megabyte)}`,
+  );
+  fillSecondShard(site);
+  const outOfMemory = `-${errors.outOfMemory}`;
+  expect(
+    talk.ask(
+      "SET {b}k v",
+      popAnd("redis.call('strlen', KEYS[3])"),
+      popAnd(storeIn("KEYS[4]")),
+      popAnd(storeIn("KEYS[5]")),
+      "LLEN {b}jobs",
+    ),
+  ).toEqual([outOfMemory, "1", "1", outOfMemory, "498"]);
+});
 
 test("a script adds no more to another shard than that has left", () => {
   const { talk, whole, world } = siteWithJobs();

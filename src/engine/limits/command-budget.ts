@@ -9,6 +9,7 @@ import { defaultLimits, type Limits } from "../../keyspace/limits.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { CollectionFullError } from "../../values/collections/text-limits.ts";
+import { workBytesMin } from "./allowance.ts";
 
 const megabyte = 1024 * 1024;
 /** By default 125 million steps, about half a second. */
@@ -94,7 +95,7 @@ interface KnownLimits extends Pick<Keyspace, "limits" | "rules"> {
   readonly read: BudgetLimits;
 }
 
-/** A read may use what its own process has left. */
+/** A read may use what its own process has left. Its first `workBytesMin` may come from the reserve, because reads run one at a time. */
 class ReadMemory implements CommandMemory {
   /** By the running command. */
   takenBytes = 0;
@@ -105,11 +106,12 @@ class ReadMemory implements CommandMemory {
   }
 
   get leftBytes(): number {
-    return this.#memory.spareBytes;
+    return Math.max(this.#memory.spareBytes, workBytesMin - this.takenBytes);
   }
 
   require(bytes: number): void {
-    if (!this.#memory.take(bytes))
+    if (this.takenBytes + bytes <= workBytesMin) this.#memory.record(bytes);
+    else if (!this.#memory.take(bytes))
       throw new BudgetError(errorFor.needsMemory(this.takenBytes + bytes, this.takenBytes + this.leftBytes));
     this.takenBytes += bytes;
   }

@@ -152,6 +152,30 @@ test("the full shard that runs a script is charged for its own keys only", () =>
   ).toEqual([outOfMemory, "1", "1", outOfMemory, "498"]);
 });
 
+test("small reads work on a node that is using its reserve", () => {
+  const { talk, whole, world } = siteOf(1);
+  talk.ask(
+    "XADD {a}s 1-1 f v",
+    "RPUSH {a}l 2 1",
+    "SADD {a}x 1 2",
+    "ZADD {a}z 1 a",
+    "HSET {a}h f v",
+    "SET {a}t abc",
+  );
+  talk.ask("JSON.SET {a}j $ [1]", "TS.ADD {a}ts 1 1", "GEOADD {a}g 1 1 a");
+  const reads = [
+    ...["XRANGE {a}s - +", "XREAD STREAMS {a}s 0", "SORT_RO {a}l", "SUNION {a}x {a}y", "ZUNION 2 {a}z {a}x"],
+    ...["HRANDFIELD {a}h -3", "LCS {a}t {a}t", "JSON.GET {a}j $..*", "TS.RANGE {a}ts - +", "KEYS {a}t*"],
+    ...["GEOSEARCH {a}g FROMMEMBER a BYRADIUS 1 km", "SUNION {a}x {b}y", "DUMP {a}l"],
+    `EVAL_RO "return redis.call('xrange', KEYS[1], '-', '+')" 1 {a}s`,
+  ];
+  const commands = [...reads, "MULTI", ...reads.slice(0, 9), "EXEC"];
+  const expected = talk.ask(...commands);
+  leave(world.shards[0].leader, -megabyte);
+  whole.run(500);
+  expect(talk.ask(...commands)).toEqual(expected);
+});
+
 test("a script adds no more to another shard than that has left", () => {
   const { talk, whole, world } = siteWithJobs();
   leave(world.shards[1].leader, 12 * megabyte);

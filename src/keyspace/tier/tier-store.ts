@@ -16,7 +16,7 @@ export type FetchState = "ready" | "pending" | "refused";
 export interface TierStore {
   /** Of the pages that have a user. */
   readonly count: number;
-  /** False while the disk refuses writes. What was added can be read all the same. */
+  /** False while the disk refuses writes, or has no space to spare. What was added can be read all the same. */
   readonly canAppend: boolean;
   /** So much is being fetched that further commands should wait before they ask. */
   readonly isBusy: boolean;

@@ -8,7 +8,8 @@ import { Eviction, type EvictionOptions } from "./eviction.ts";
 import { LeaderOptions, limitOptions, seriesOptions, streamOptions } from "./leader-options.ts";
 import type { ClusterMemberOptions } from "../member/member-options.ts";
 import type { Request } from "../../engine/requests/request.ts";
-import { admitWrite, refusalWhenFull, refusalWithoutSpace } from "../requests/write-admission.ts";
+import { errors } from "../../resp/errors.ts";
+import { admitWrite, isAmong, refusalWhenFull, refusalWithoutSpace } from "../requests/write-admission.ts";
 import { EntryAllowance } from "../space/entry-allowance.ts";
 import { diskOf, GrowthLimit, type GrowthLimitOptions, memoryOf } from "../space/growth-limit.ts";
 
@@ -70,7 +71,8 @@ export class LeaderLimits {
     const { memory, replica, space } = this.#options.member;
     this.diskGrowth.tick();
     this.memoryGrowth.tick();
-    replica.limitBatches(Math.max(this.diskGrowth.growthBytes / 4, space.marginBytes / 16));
+    const batchBytes = Math.max(this.diskGrowth.growthBytes / 4, space.marginBytes / 16);
+    replica.limitBatches(Math.min(batchBytes, space.unappliedBytesMax));
     // While growth is refused, the scripts that still run may add data too.
     const pipelinedBytes = Math.max(this.memoryGrowth.growthBytes, memory.marginBytes / 4) / 4;
     replica.limitPipelines(pipelinedBytes / memory.amplification);
@@ -102,6 +104,7 @@ export class LeaderLimits {
     const lacksDisk = !diskGrowth.admits(request);
     if (!lacksDisk && memoryGrowth.admits(request)) return null;
     const { commands, member } = this.#options;
+    if (lacksDisk && !isAmong(member.space.admittedWrites, request)) return errors.diskNearlyFull;
     const isStrict = !member.rules.logsAllowance && (diskGrowth.isExceeded || memoryGrowth.isExceeded);
     return refusalWithoutSpace(request, commands, member.level, { lacksDisk, isStrict });
   }

@@ -188,6 +188,7 @@ export function newTiering(member: ClusterMember, options: ClusterMemberOptions)
     disk: options.files.reserve.disk,
     reserve: options.files.reserve,
     deadBytesMax: () => member.space.deadBytesMax,
+    lacksSpace: () => member.space.isTierStopped,
     keyspace: () => member.replica.stateMachine.keyspace,
     isRepairExpected: () => member.valueRepair.isExpected,
     found: (hasSearched) => member.valueRepair.wake(hasSearched),

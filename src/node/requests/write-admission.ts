@@ -107,6 +107,13 @@ export function refusalWithoutSpace(
   return refusal;
 }
 
+/** Whether a write is one of `DiskSpace.admittedWrites`. Those between nodes always are, because they may complete a deletion. */
+export function isAmong(admitted: "all" | "deletions" | "flushes", { command }: Request): boolean {
+  if (admitted === "all" || command.name === "flushall" || command.name === "flushdb") return true;
+  if (command.group === "raft" && command.isTransaction !== true) return true;
+  return admitted === "deletions" && (command.name === "del" || command.name === "unlink");
+}
+
 /** The error reply to the write `command` while the cluster runs at a level that does not have it; null when it does. */
 function levelRefusal(request: Request, clusterLevel: number): string | null {
   const { name, level = 1 } = request.command;

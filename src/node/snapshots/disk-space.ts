@@ -8,6 +8,13 @@
 // The reserve (storage/disk/disk-reserve.ts) holds S and half of the margin, so neither another node nor another program can take that.
 // As the slack shrinks, snapshots come sooner, segments get smaller, less of the covered log is kept, and the tier is compacted earlier.
 // space/entry-gate.ts keeps the log within the headroom, and space/growth-limit.ts the data within the slack.
+//
+// With a tier, a write that adds no data takes headroom too: the value is stored again, and its old space is free only after the tier has been
+// compacted and a checkpoint has been written. So, in shares of the margin:
+//
+//   headroom below 3/4   the tier is compacted at fewer dead bytes
+//   headroom below 1/2   entries wait for that compaction and the checkpoint, which use the rest
+//   space below 1/4      the tier takes no more values. Only a single entry that rewrites very much gets this far.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -19,6 +26,7 @@ import { DiskError } from "../../storage/disk/disk.ts";
 import type { Replica } from "../replica/replica.ts";
 import { filesOf, type Tiering } from "../tier/tiering.ts";
 import { SnapshotEstimate } from "./snapshot-estimate.ts";
+import { needsCheckpoint } from "./state-file.ts";
 
 export interface DiskSpaceOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -48,6 +56,10 @@ const marginBytesMin = 2 * 1024 * 1024;
 const marginSegments = 16;
 /** A node with more room for growth than this counts as having no limit, and checks only periodically. */
 const growthBytesMax = 1024 * 1024 * 1024;
+/** The shares of the margin in the file's header. */
+const tierShares = { eager: 3 / 4, waiting: 1 / 2, stopped: 1 / 4 } as const;
+/** A request of 30 bytes can make the tier store a value of 24 kB again, or four pages. */
+const rewriteFactor = 1024;
 /** Data that hover around the limit must not fill the node's log with lines about it. */
 const reportIntervalMs = 10_000;
 
@@ -66,6 +78,7 @@ export class DiskSpace {
   #changedBytes = 0;
   /** Files of the tier that only the checkpoint needs. */
   #retainedBytes = 0;
+  #hasTier = false;
   #making: Making | null = null;
   /** What the snapshot after that one needs beyond the space that this one frees. */
   #laterBytes = 0;
@@ -153,7 +166,39 @@ export class DiskSpace {
 
   /** The dead bytes from which the tier is compacted at the latest. Null while there is no space to move pages to. */
   get deadBytesMax(): number | null {
-    return this.headroomBytes < this.marginBytes / 8 ? null : Math.max(this.slackBytes, this.marginBytes) / 2;
+    const { headroomBytes, marginBytes } = this;
+    if (headroomBytes < marginBytes / 8) return null;
+    const isEager = headroomBytes + this.#retainedBytes < marginBytes * tierShares.eager;
+    return isEager ? marginBytes / 8 : Math.max(this.slackBytes, marginBytes) / 2;
+  }
+
+  /** Entries wait while the tier's dead bytes are being freed. */
+  get isTierShort(): boolean {
+    return this.#hasTier && this.headroomBytes < this.marginBytes * tierShares.waiting;
+  }
+
+  /** The rest of the disk is for the log. */
+  get isTierStopped(): boolean {
+    return (
+      this.#options.files.reserve.availableBytes - lastResortBytes < this.marginBytes * tierShares.stopped
+    );
+  }
+
+  /** The size of the entries that may be unapplied at once, for the values that they may make the tier store again. */
+  get unappliedBytesMax(): number {
+    if (!this.#hasTier || this.growthBytes === Infinity) return Infinity;
+    // Batches are cut before they wait, so the limit must still hold when less is left.
+    return Math.max(this.slackBytes / 2, this.marginBytes / 16) / rewriteFactor;
+  }
+
+  /** The writes that may use the rest of the disk. Once a checkpoint has failed for lack of space, that rest is kept for those that make the next one smaller. */
+  get admittedWrites(): "all" | "deletions" | "flushes" {
+    if (!this.#hasTier || !this.#hasFailed || !this.#isStuck) return "all";
+    const { availableBytes, uncountedBytes } = this.#options.files.reserve;
+    // A retry of the checkpoint takes space for a moment.
+    const bytes = availableBytes + uncountedBytes + this.#writtenBytes + this.#removedBytes - lastResortBytes;
+    if (bytes >= this.marginBytes * tierShares.waiting) return "all";
+    return bytes >= this.marginBytes / 16 ? "deletions" : "flushes";
   }
 
   /** A snapshot is due now, or the next one might not fit. */
@@ -165,6 +210,7 @@ export class DiskSpace {
 
   /** The same for the files of the tier that only the checkpoint needs. A new one frees them even without new entries. */
   get isTierDue(): boolean {
+    if (this.isTierShort) return this.#retainedBytes > 0;
     return this.#retainedBytes > Math.max(this.marginBytes / 4, this.isTight ? 0 : this.slackBytes / 2);
   }
 
@@ -253,6 +299,7 @@ export class DiskSpace {
     const { tier } = keyspace;
     const { retainedBytes, removedBytes } = member.tiering.directory;
     this.#retainedBytes = retainedBytes;
+    this.#hasTier = needsCheckpoint(keyspace) || retainedBytes > 0;
     if (isLoaded) {
       const loggedBytes = Math.max(0, log.sizeBytesAfter(this.#coveredIndex) - member.replica.unappliedBytes);
       this.#estimate.update(keyspace, loggedBytes);

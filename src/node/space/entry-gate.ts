@@ -16,7 +16,7 @@ export interface EntryGateOptions {
   readonly clock: Clock;
   readonly files: Pick<NodeFiles, "log" | "reserve">;
   readonly space: DiskSpace;
-  readonly member: Pick<ClusterMember, "compactor" | "raft" | "replica">;
+  readonly member: Pick<ClusterMember, "compactor" | "raft" | "replica" | "tiering">;
 }
 
 /** How often waiting entries are offered again. */
@@ -47,13 +47,14 @@ export class EntryGate implements SpaceGate {
 
   /** Whether entries of `bytes` are within the headroom. Cheap, except once for each segment. */
   fits(bytes: number): boolean {
-    const { files, space } = this.#options;
+    const { files, member, space } = this.#options;
     if (bytes > files.log.row.commandRoomBytes) space.update();
     if (bytes > this.#roomBytes) return false;
     space.wantedBytes = 0;
     this.#overdraftBytes = null;
     this.#neededAtMs = Infinity;
-    return true;
+    const { unappliedBytes } = member.replica;
+    return !space.isTierShort && (unappliedBytes === 0 || unappliedBytes + bytes <= space.unappliedBytesMax);
   }
 
   /** Whether entries of `bytes` have to wait. If so, the replica is resumed soon. */
@@ -69,12 +70,15 @@ export class EntryGate implements SpaceGate {
 
   /** Whether space may be on its way. If so, the replica is resumed soon. */
   awaitsSpace(): boolean {
-    const { member, space } = this.#options;
+    const { files, member, space } = this.#options;
     const { compactor, raft, replica } = member;
     // Entries that are not applied yet may free space, or turn out to add no data.
     const knownIndex = raft.role === "leader" ? raft.lastIndex : raft.commitIndex;
     const isApplying = replica.stateMachine.appliedIndex < knownIndex && replica.guard.halt === null;
-    if (!isApplying && !compactor.isBusy && !space.isFreeing) return false;
+    // Compaction also waits for freed space to be counted.
+    const isCounting = files.reserve.uncountedBytes > space.marginBytes * unusedShare;
+    const isCompacting = space.isTierShort && (member.tiering.compact() || isCounting);
+    if (!isApplying && !isCompacting && !compactor.isBusy && !space.isFreeing) return false;
     this.resumeSoon();
     return true;
   }
@@ -83,7 +87,8 @@ export class EntryGate implements SpaceGate {
   allowance(firstBytes: number): number | "full" {
     const { clock, files, member, space } = this.#options;
     if (this.holds(firstBytes)) return 0;
-    if (firstBytes <= this.#roomBytes) return this.#roomBytes;
+    if (firstBytes <= this.#roomBytes)
+      return Math.min(this.#roomBytes, Math.max(firstBytes, space.unappliedBytesMax));
     const { segmentLimitBytes } = files.log;
     const { commandRoomBytes } = files.log.row;
     this.#overdraftBytes ??= segmentLimitBytes;

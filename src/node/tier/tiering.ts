@@ -16,7 +16,10 @@ import { checkResidentLimit, residentLimitOf, type ResidentLimitOptions } from "
 import { Scrub } from "./scrub.ts";
 
 export interface TieringOptions
-  extends ResidentLimitOptions, CorruptionOptions, Pick<TierDirectoryOptions, "deadBytesMax" | "reserve"> {
+  extends
+    ResidentLimitOptions,
+    CorruptionOptions,
+    Pick<TierDirectoryOptions, "deadBytesMax" | "lacksSpace" | "reserve"> {
   readonly clock: Clock;
   /** As in `CorruptKeys`. */
   readonly isRepairExpected: () => boolean;
@@ -128,6 +131,15 @@ export class Tiering {
     this.#reportFailure(tier);
     checkResidentLimit(tier, this.#options);
     this.#timer ??= this.#options.clock.after(0, this.#work);
+  }
+
+  /** Starts to compact the tier if that is due. Returns whether it is being compacted. */
+  compact(): boolean {
+    const { tier } = this.#options.keyspace();
+    if (tier === null || this.#isStopped) return false;
+    const { compaction } = filesOf(tier);
+    compaction.poll();
+    return compaction.isWorking;
   }
 
   stop(): void {

@@ -28,6 +28,8 @@ export class DiskReserve {
   readonly snapshotDisk: Disk;
   /** What has been written through `snapshotDisk` since the start. */
   snapshotBytes = 0;
+  /** The free space at the last `measure` that did not count yet. */
+  uncountedBytes = 0;
   readonly #disk: Disk;
   readonly #path: string;
   /** The least free space since the previous period began, and since this one did, with this node's own changes. */
@@ -69,7 +71,9 @@ export class DiskReserve {
   /** Notices at once if there is less space. Two system calls. */
   measure(): void {
     this.#heldBytes = this.#disk.allocatedBytes(this.#path);
-    this.#limitFree(this.#disk.freeBytesAt(this.directory));
+    const freeBytes = this.#disk.freeBytesAt(this.directory);
+    this.#limitFree(freeBytes);
+    this.uncountedBytes = freeBytes > this.#freeBytes ? freeBytes - this.#freeBytes : 0;
   }
 
   /** To be called periodically, before `measure`. */

@@ -38,6 +38,11 @@ export class Compaction {
     this.#move = move;
   }
 
+  /** A segment is being compacted in the background, or may be once its last block has been written. */
+  get isWorking(): boolean {
+    return this.#reading !== null || this.#segments.isWriting;
+  }
+
   /** Starts to compact in the background if that is due. */
   poll(): void {
     const segment = this.#reading === null ? this.#segmentAbove(dueShare) : null;

@@ -19,6 +19,8 @@ const blocksPerSegmentMin = 4;
 const segmentBytesMax = 1024 * 1024 * 1024;
 /** A new segment takes this share of the live bytes, so that the number of open files grows slowly. */
 const segmentShare = 1 / 16;
+/** Compaction needs the space for one more segment. So on a disk that is filling up, a segment has this share of `deadBytesMax`, down to half its usual size. */
+const deadShare = 1 / 4;
 /** A sync begins when this much has been written. Syncing a whole segment at once would delay the syncs of the log. */
 const unsyncedBytesMax = 8 * 1024 * 1024;
 
@@ -89,6 +91,11 @@ export class Segments {
   get deadBytesMax(): number | null {
     const { deadBytesMax } = this.#directory.options;
     return deadBytesMax === undefined ? Infinity : deadBytesMax();
+  }
+
+  /** Blocks are being written in the background. */
+  get isWriting(): boolean {
+    return this.#writeCount > 0;
   }
 
   /** The address that the next `append` gives. */
@@ -185,7 +192,9 @@ export class Segments {
 
   #newBlock(length: number): Block {
     const blockBytes = this.#blockBytes();
-    const wantedBytes = Math.max(blocksPerSegmentMin * blockBytes, this.liveBytes * segmentShare);
+    const usualBytes = this.liveBytes * segmentShare;
+    const fittingBytes = Math.min(usualBytes, (this.deadBytesMax ?? 0) * deadShare);
+    const wantedBytes = Math.max(blocksPerSegmentMin * blockBytes, usualBytes / 2, fittingBytes);
     if (this.current === null || this.current.sizeBytes >= Math.min(wantedBytes, segmentBytesMax)) {
       const number = this.#directory.newNumber();
       this.all.push((this.current = new Segment(number, this.#directory.pathOf(number), this.#end)));

@@ -25,6 +25,8 @@ export interface TierDirectoryOptions {
   readonly reserve?: DiskReserve;
   /** The dead bytes that the disk has space for; null while it has none to move pages to. No limit without it. */
   readonly deadBytesMax?: () => number | null;
+  /** The rest of the disk is needed for the log, so no new pages are added. */
+  readonly lacksSpace?: () => boolean;
   readonly failed: (failure: TierFailure) => void;
 }
 

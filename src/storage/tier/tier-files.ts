@@ -53,7 +53,7 @@ export class TierFiles {
   }
 
   get canAppend(): boolean {
-    return this.segments.failure === null;
+    return this.segments.failure === null && this.directory.options.lacksSpace?.() !== true;
   }
 
   get corrupt(): ReadonlySet<number> {

@@ -83,6 +83,45 @@ for (const [machines, smallCount, settings] of [
     },
   );
 
+/** A world whose disks are full of values in their tiers, and the number of those. */
+function fullTiers(machines: number): [VirtualWorld, number] {
+  const world = worldOf(machines, machines, { "tier-memory": "8kb" });
+  return [world, fill(world)];
+}
+
+const renameTwice =
+  "for _, key in ipairs(KEYS) do redis.call('rename', key, 'r') redis.call('rename', 'r', key) end";
+
+test.each([1, 3])(
+  "pipelined writes that store values again wait for the tier's compaction: %d nodes",
+  (machines) => {
+    const [world, count] = fullTiers(machines);
+    const client = world.connect(world.leader!.name);
+    const answers: string[] = [];
+    for (let at = 0; at < 2 * count; at++)
+      client.send(
+        [
+          "RENAME",
+          `${at < count ? "k" : "m"}${(at * 7) % count}`,
+          `${at < count ? "m" : "k"}${(at * 7) % count}`,
+        ],
+        (reply) => answers.push(textOf(reply!)),
+      );
+    world.runUntil("all is answered", () => answers.length === 2 * count, 60_000);
+    expect(new Set(answers)).toEqual(new Set(["OK"]));
+    deleteKeys(world, 0, count >>> 1);
+    expectResumed(world);
+  },
+);
+
+test("the data can be deleted after one script has stored all values again", () => {
+  const [world, count] = fullTiers(1);
+  const keys = Array.from({ length: count }, (_, at) => `k${at}`);
+  for (let round = 0; round < 50; round++) ask(world, "EVAL", renameTwice, `${count}`, ...keys);
+  deleteKeys(world, 0, count);
+  expectResumed(world);
+});
+
 test("overwrites of little data are never refused, however long they go on", () => {
   const world = worldOf(3, 3);
   for (let write = 0; write < 2 * manyKeys; write++)

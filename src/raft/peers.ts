@@ -103,8 +103,8 @@ export class Peers {
   }
 
   /**
-   * The voter that is to lead next: one with room if there is any, then one that has answered since `sinceMs`, then one that is not
-   * loading, then one with much more disk space, then that whose log reaches furthest, then that which has answered last. Never a witness. Undefined if there is no other voter with data.
+   * The voter that is to lead next: one that has answered since `sinceMs` if there is any, then one that needs no snapshot, then one with room,
+   * then one that is not loading, then one with much more disk space, then that whose log reaches furthest, then that which has answered last. Never a witness. Undefined if there is no other voter with data.
    */
   successor(sinceMs: number): Progress | undefined {
     let best: Progress | undefined;
@@ -284,9 +284,12 @@ function leastBytesOf({ growthBytes, memoryBytes }: Progress): number {
 
 /** See `Peers.successor`. */
 function isRather(one: Progress, other: Progress, sinceMs: number): boolean {
-  if (one.full !== other.full) return other.full;
   const isInTouch = one.heardMs >= sinceMs;
   if (isInTouch !== other.heardMs >= sinceMs) return isInTouch;
+  // A witness has no snapshot to send, and would wait forever for a successor that needs one.
+  const needsSnapshot = one.state === "snapshot";
+  if (needsSnapshot !== (other.state === "snapshot")) return !needsSnapshot;
+  if (one.full !== other.full) return other.full;
   if (one.loading !== other.loading) return other.loading;
   const [oneBytes, otherBytes] = [leastBytesOf(one), leastBytesOf(other)];
   if (oneBytes > 2 * otherBytes || otherBytes > 2 * oneBytes) return oneBytes > otherBytes;

@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { changeMembership, mayFollow } from "../../src/raft/membership.ts";
+import { Peers } from "../../src/raft/peers.ts";
 import { decodeMembership, encodeMembership } from "../../src/storage/log/membership-codec.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
@@ -63,6 +64,19 @@ test("a witness hands over to a data node that is still loading", () => {
   loseLeaderAhead(cluster);
   cluster.raft(2).setLoading(true);
   expect(pass(cluster, 5000)).toEqual([3, 2]);
+});
+
+test.each([
+  ["needs a snapshot", (voter) => voter.becomeSnapshot()],
+  ["does not answer", (voter) => (voter.heardMs = 0)],
+])("a voter that %s is no successor, although only it has free space", (_, impair) => {
+  const peers = new Peers(3);
+  peers.adopt(membershipOf("data", "data", "witness"), 1, 1, 1000);
+  peers.get(1).noteRoom(true);
+  peers.get(1).growthBytes = 0;
+  expect(peers.successor(500).id).toBe(2);
+  impair(peers.get(2));
+  expect(peers.successor(500).id).toBe(1);
 });
 
 test("a witness that leads takes no proposals", () => {

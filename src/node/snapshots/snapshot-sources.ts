@@ -9,6 +9,8 @@ import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
 import { applyStateOf } from "../../commands/raft/halt.ts";
 import type { Config } from "../../config/config.ts";
+import type { Address } from "../../config/option.ts";
+import { isSameAddress } from "../../config/parse-value.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
 import { differenceChunks } from "../../keyspace/snapshots/difference.ts";
@@ -58,6 +60,8 @@ export interface SnapshotSourcesOptions extends CallingNode {
 interface Preparation {
   readonly term: Term;
   task: RunningTask | null;
+  /** The address at which the follower is being asked for its revision. */
+  askedAt: Address | null;
   source: SnapshotSource | null;
   /** The entry that the source ends with, once that is known. */
   index: LogIndex;
@@ -93,7 +97,11 @@ export class SnapshotSources {
 
   /** Null while it is being prepared. The caller closes it. */
   take(to: NodeId, term: Term): SnapshotSource | null {
-    if (this.#preparations.get(to)?.term !== term) this.#end(to);
+    const begun = this.#preparations.get(to);
+    // A question that went to the follower's previous address would only time out.
+    const [asked, address] = [begun?.askedAt, this.#options.member.transport.addressOf(to)];
+    const hasMoved = asked != null && address !== null && !isSameAddress(asked, address);
+    if (begun?.term !== term || hasMoved) this.#end(to);
     const preparation = this.#preparations.get(to) ?? this.#begin(to, term);
     preparation.askedMs = this.#options.clock.monotonicMs();
     if (preparation.source !== null) this.#preparations.delete(to);
@@ -115,7 +123,14 @@ export class SnapshotSources {
   }
 
   #begin(to: NodeId, term: Term): Preparation {
-    const preparation: Preparation = { term, task: null, source: null, index: Infinity, askedMs: 0 };
+    const preparation: Preparation = {
+      term,
+      task: null,
+      askedAt: null,
+      source: null,
+      index: Infinity,
+      askedMs: 0,
+    };
     this.#preparations.set(to, preparation);
     preparation.task = startTask(this.#prepare(to, preparation));
     return preparation;
@@ -142,7 +157,8 @@ export class SnapshotSources {
   }
 
   *#withData(to: NodeId, preparation: Preparation): Task<SnapshotSource | null> {
-    const revision = this.#needingWhole.has(to) ? 0 : yield* this.#revisionOf(to);
+    const revision = this.#needingWhole.has(to) ? 0 : yield* this.#revisionOf(to, preparation);
+    preparation.askedAt = null;
     return (
       (revision === 0 ? null : yield* this.#difference(to, revision, preparation)) ??
       (yield* this.#whole(preparation))
@@ -191,12 +207,13 @@ export class SnapshotSources {
   }
 
   /** Waits while the follower loads its own files. 0 if it cannot take a difference. */
-  *#revisionOf(to: NodeId): Task<number> {
+  *#revisionOf(to: NodeId, preparation: Preparation): Task<number> {
     const { raft, transport } = this.#options.member;
     const { membership } = raft;
     // The membership has its old address until a majority has stored the new one, and that may need this follower.
     const address = transport.addressOf(to) ?? membership.members.find(({ id }) => id === to);
     if (address === undefined || !rulesAt(levelOf(membership)).writesCheckpoints) return 0;
+    preparation.askedAt = address;
     for (; ; yield* this.#pause(loadingPauseMs)) {
       const call = { address, args: ["RAFT.HALT", "STATE"] };
       const reply = replyOf(yield* callback<RemoteAnswer>((done) => callNode(this.#options, call, done)));

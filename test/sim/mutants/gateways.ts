@@ -60,11 +60,12 @@ export const gateways: readonly Mutant[] = [
     find: "if (found.isWrite && this.#unloggedCount > 0) return false;",
     replace: "",
   }),
-  lasting("timeout-despite-progress", "a forwarded read times out while the bytes of its reply arrive", {
-    file: "forwarding/proxy-origin.ts",
-    find: "client.link?.progressMs ?? -Infinity,",
-    replace: "",
-  }),
+  lasting(
+    "timeout-despite-progress",
+    "a forwarded read times out again and again while the bytes of its reply arrive",
+    { file: "forwarding/proxy-origin.ts", find: "client.link?.progressMs ?? -Infinity,", replace: "" },
+    { file: "forwarding/proxy-origin.ts", find: "client.timeoutCount++;", replace: "" },
+  ),
   lasting(
     "stranded-at-old-leader",
     "forwarded commands wait at a former leader that is cut off from the other nodes",

@@ -176,16 +176,24 @@ class History {
     faults.strikeFor(electionTimeoutsOfFaults * electionTimeoutMs);
     this.#audience.isStopped = true;
     const isAtRest = () => whole.isAtRest && (shards.length === 1 || this.#mover.isIdle);
-    const limitMs = whole.time.nowMs + restLimitMs;
+    // A pipeline may have several commands that block for a long time, so each has its own limit.
+    const dueTimes = new Map();
+    const stoppedMs = whole.time.nowMs;
     // Blocked commands that can be served are served now.
     for (
       let revision = -1;
       revision !== (revision = this.#revision) || clients.some(({ awaited }) => awaited !== null);
     ) {
       for (const client of clients) client.checkConnection();
-      const open = clients.flatMap(({ awaited }) => awaited ?? []).map(describeOperation);
-      if (whole.time.nowMs > limitMs)
-        throw new Error(["no reply after the faults", ...open, whole.describe()].join("\n  "));
+      const { nowMs } = whole.time;
+      const late = clients
+        .flatMap(({ awaited }) => awaited ?? [])
+        .find((operation) => nowMs > dueTimes.getOrInsert(operation, nowMs + restLimitMs));
+      if (late !== undefined)
+        throw new Error(
+          ["no reply after the faults", describeOperation(late), whole.describe()].join("\n  "),
+        );
+      if (nowMs > stoppedMs + 10 * restLimitMs) throw new Error("the writes do not end");
       whole.run(3 * electionTimeoutMs);
     }
     whole.runUntil("all servers are at rest", isAtRest, restLimitMs);

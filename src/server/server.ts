@@ -473,6 +473,8 @@ export class Server implements ServerPort, ClientHost {
   /** `request` came from a client of another node: if it was slow, that node stands for the client. */
   executedFor(nodeId: number, request: Request): void {
     this.#housekeeping.wake();
+    // Its messages precede the reply to the next command of the entry.
+    this.messaging.send();
     if (this.traffic.countsKeys) this.#countKeysFor(nodeId, request);
     const { command, tookMs, longWait } = request;
     const { slowCommands } = this.statistics;

@@ -144,3 +144,15 @@ test("a script cannot catch the OOM of a shard whose machine is full", () => {
   const script = `"return {redis.pcall('LMOVE', KEYS[1], KEYS[2], 'LEFT', 'LEFT')}"`;
   expect(client.ask(`EVAL ${script} 2 {a}jobs {b}done`)[0]).toStartWith("-OOM");
 });
+
+test("a forwarded message precedes the reply to a later write of its entry", () => {
+  const { world, whole, leader, followers } = worldOf();
+  const publisher = world.talk(followers[0], "SET n 0");
+  const subscriber = world.talk(leader, "HELLO 3");
+  subscriber.subscribe("news");
+  subscriber.showsPushes = true;
+  leader.process.standStill(20);
+  publisher.send("MULTI", "INCR n", "PUBLISH news first", "EXEC");
+  whole.run(10);
+  expect(subscriber.ask("INCR n")).toEqual(["[message, news, first]", "2"]);
+});

@@ -18,6 +18,13 @@ const fillers = {
   set: ["sadd"],
   bitmap: ["setbit"],
   hyperloglog: ["pfadd"],
+  geo: ["geoadd"],
+  json: ["json.set"],
+  bf: ["bf.add"],
+  cf: ["cf.add"],
+  cms: ["cms.initbydim"],
+  tdigest: ["tdigest.create", "tdigest.add"],
+  suggestion: ["ft.sugadd"],
 };
 const likelyGroups = ["list", "list", "sorted-set", "stream", "string"];
 /** Their results are random, or depend on how a node stores a value. */
@@ -45,6 +52,7 @@ export function isEndless(args: Args): boolean {
 export class CallSource {
   /** Those that its commands often use. */
   readonly keys: readonly string[];
+  readonly seesAllKeys: boolean;
   readonly #commands;
   readonly #hasShards: boolean;
   #uniqueCount = 0;
@@ -52,7 +60,8 @@ export class CallSource {
   constructor(random: SeededRandom, hasShards: boolean) {
     const groups = new Set([pick(random, likelyGroups)]);
     for (const group of [...Object.keys(fillers), "generic", "server"])
-      if (chance(random, 12)) groups.add(group);
+      if (chance(random, 10)) groups.add(group);
+    this.seesAllKeys = groups.has("generic") || groups.has("server");
     const percent = pick(random, [15, 40, 100]);
     this.#hasShards = hasShards;
     this.#commands = allCommands.flatMap((command) => {

@@ -134,7 +134,16 @@ export class Client {
     const target = pick(this.#random, targets());
     const protocol = this.#actions.includes("subscribe") ? 3 : pick(this.#random, [2, 3]);
     const name = `${this.#name}.${connections.length}`;
-    this.#connection = { name, target, protocol, operations: [], endedMs: Infinity, hasLeft: false };
+    const invalidations = protocol === 3 && chance(this.#random, 40) ? [] : null;
+    this.#connection = {
+      name,
+      target,
+      protocol,
+      operations: [],
+      invalidations,
+      endedMs: Infinity,
+      hasLeft: false,
+    };
     connections.push(this.#connection);
     this.#socket = world.connect(target);
     this.#process = this.#processOf(target);
@@ -144,6 +153,7 @@ export class Client {
     this.#dbIndex = 0;
     for (const args of login) this.#send("local", [args]);
     if (protocol === 3) this.#send("local", [["HELLO", "3"]]);
+    if (invalidations !== null) this.#send("local", [["CLIENT", "TRACKING", "ON"]]);
   }
 
   #processOf(target: string) {
@@ -253,6 +263,10 @@ export class Client {
     if (name === "message") {
       const message = { kind: "message", calls: [texts], dbIndex: 0, connection, watch: null, reply };
       return void connection.operations.push({ ...message, sentMs: nowMs, answeredMs: nowMs });
+    }
+    if (name === "invalidate") {
+      const keys = reply.items[1].items?.map(textOf) ?? null;
+      return void connection.invalidations.push({ keys, replyCount: connection.operations.length });
     }
     const first = this.#open[0];
     if (first === undefined) throw new Error(`${connection.name} has not asked for ${textOf(reply)}`);

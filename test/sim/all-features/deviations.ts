@@ -28,7 +28,13 @@ export interface Cause {
 
 /** What a client has seen and the specification does not give. */
 export type Deviation =
-  "error" | "closed connection" | "failed EXEC" | "lost element" | "message" | "message out of place";
+  | "error"
+  | "closed connection"
+  | "failed EXEC"
+  | "lost element"
+  | "message"
+  | "overtaken message"
+  | "message out of place";
 
 interface Scene {
   readonly operation: Operation | null;
@@ -122,6 +128,12 @@ export const acceptedDeviations: readonly Row[] = [
     deviation: "message",
     cause: "A subscription begins or ends while its node or gateway cannot catch up with the leader.",
     holds: ({ had }) => ["server", "loss", "lossy", "memory"].some((kind) => had(kind)),
+  },
+  {
+    deviation: "overtaken message",
+    cause:
+      "The subscriber's shard has stopped answering, so that `PUBLISH` on another shard did not wait for it.",
+    holds: ({ had }) => had("server"),
   },
   {
     deviation: "message out of place",

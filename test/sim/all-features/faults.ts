@@ -47,6 +47,7 @@ export class Faults {
     this.#followNodes();
     if (shards.length > 1 && chance(random, 50)) this.#repeat(() => this.#migrate());
     if (chance(random, 30)) this.#repeat(() => this.#takeMemory());
+    if (chance(random, 20)) this.#repeat(() => this.#transferLeadership());
     if (gateways.length > 0 && chance(random, 30)) this.#repeat(() => this.#stallGateway());
     if (chance(random, 20)) {
       whole.run(forMs / 4);
@@ -149,6 +150,19 @@ export class Faults {
     yield random.below(3 * electionTimeoutMs);
     for (const { memory } of hosts) memory.otherBytes = 0;
     for (const end of ends) end();
+  }
+
+  *#transferLeadership(): Steps {
+    const { electionTimeoutMs, random, world } = this.#options;
+    const { leader } = pick(random, world.shards);
+    if (leader === undefined) return;
+    this.#record("leadership-transfer", leader.name);
+    const end = this.#begin("server", leader.name);
+    const client = world.whole.connect(leader.name);
+    client.send(["RAFT.TRANSFER_LEADER"], () => undefined);
+    yield electionTimeoutMs;
+    client.close();
+    end();
   }
 
   /** All its links stall, and then deliver what was sent. */

@@ -4,6 +4,7 @@
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
+import { withTinyPages } from "../../support/tiny-pages.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { describeFailure, type HistoryOptions, resultWithout, type SeedResult } from "../history.ts";
 import { randomStream } from "../random-stream.ts";
@@ -15,6 +16,7 @@ import { type Audience, Client } from "./client.ts";
 import { Causes, hasUnknownOutcome } from "./deviations.ts";
 import { CommitTimes, executionsOf, recordingPipelines } from "./executions.ts";
 import { Faults } from "./faults.ts";
+import { Features } from "./features.ts";
 import { writesOf } from "./write-order.ts";
 import { describeOperation } from "./operation.ts";
 
@@ -34,6 +36,7 @@ class History {
   readonly #seed: number;
   readonly #random: SeededRandom;
   readonly #swarm: Swarm;
+  readonly #features: Features;
   readonly #world: GatewayWorld;
   readonly #commitTimes: CommitTimes;
   readonly #causes: Causes;
@@ -61,10 +64,13 @@ class History {
           "proxy-response-timeout": pick(random, ["1000", "4000"]),
         };
     const shards = pick(random, [1, 1, 1, 2, 2, 3]);
+    const source = new CallSource(random, shards > 1);
+    this.#features = new Features(this.#newRandom(), source.seesAllKeys);
     const modes = [{ "follower-mode": "standalone" }, { standalone: "yes" }];
     const settings = {
       ...this.#swarm.settings,
       ...this.#timeouts,
+      ...this.#features.settings,
       ...pick(random, shards === 1 ? [...modes, { "follower-proxy": "yes" }] : modes),
       "script-max-steps": "10000000",
     };
@@ -79,7 +85,6 @@ class History {
     this.#commitTimes = new CommitTimes(whole);
     const aftermathMs = 3 * responseTimeoutMs + 3 * electionTimeoutMs + connectionTimeoutMs;
     this.#causes = new Causes({ aftermathMs, isPatient });
-    const source = new CallSource(random, shards > 1);
     this.#slots = [...new Set(source.keys.map((key) => keySlot(key)))];
     this.#mover = new MoveMaker(this.#world.shards, this.#newRandom(), this.#slots);
     this.#audience = {
@@ -88,7 +93,7 @@ class History {
       connections: [],
       openSignatures: new Set(),
       targets: () => this.#targets(),
-      login: [],
+      login: this.#features.login,
       isPaused: false,
       isStopped: false,
     };
@@ -97,13 +102,8 @@ class History {
   run(): SeedResult {
     let failure: string | null = null;
     try {
-      const pipelines = new Map();
-      let endMs = 0;
-      recordingPipelines(pipelines, () => {
-        this.#setUp();
-        endMs = this.#live();
-      });
-      this.#check(pipelines, endMs);
+      if (this.#features.hasTier) withTinyPages(() => this.#runAndCheck());
+      else this.#runAndCheck();
     } catch (error) {
       failure = describeFailure(error);
     }
@@ -124,6 +124,16 @@ class History {
     };
   }
 
+  #runAndCheck(): void {
+    const pipelines = new Map();
+    let endMs = 0;
+    recordingPipelines(pipelines, () => {
+      this.#setUp();
+      endMs = this.#live();
+    });
+    this.#check(pipelines, endMs);
+  }
+
   #setUp(): void {
     const random = this.#random;
     const { whole, shards } = this.#world.form();
@@ -138,6 +148,7 @@ class History {
     }
     // All nodes know the owners and the levels of all shards then.
     if (shards.length > 1) this.#world.migrate("last", shards.length - 1);
+    this.#features.setUp(this.#world);
     for (let left = this.#gatewayCount; left > 0; left--)
       this.#world.addGateway({ seeds: pick(random, shards).machines, settings: this.#timeouts });
     const { lossEvery, pipeBytes } = (whole.network.character = this.#swarm.network);

@@ -61,7 +61,11 @@ function follow({ operations }: Connection, { causes, hasShards, published }: Me
       !causes.explain("message", open.from, [publisher.sentMs, open.from.answeredMs])
     )
       fail("a message is older than the subscription", publisher, open.from, operation);
-    if (places.get(text) < lastPlace && (!hasShards || precedes(publisher, published[lastPlace].publisher)))
+    const isOvertaken = places.get(text) < lastPlace;
+    const mayBeOvertaken = () =>
+      !precedes(publisher, published[lastPlace].publisher) ||
+      causes.explain("overtaken message", operation, [publisher.sentMs, publisher.answeredMs]);
+    if (isOvertaken && !(hasShards && mayBeOvertaken()))
       fail("a message comes after a later one", publisher, published[lastPlace].publisher, operation);
     received.add(text);
     lastPlace = Math.max(lastPlace, places.get(text));

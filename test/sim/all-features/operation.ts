@@ -37,6 +37,8 @@ export interface Connection {
   readonly protocol: 2 | 3;
   /** In the order of their replies, and then those without one. */
   readonly operations: Operation[];
+  /** Null without CLIENT TRACKING. Each has its keys, or null for all, and the number of `operations` before it. */
+  readonly invalidations: { readonly keys: Args | null; readonly replyCount: number }[] | null;
   /** Infinity while it is open. */
   endedMs: number;
   /** The client has ended it. */

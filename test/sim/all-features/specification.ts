@@ -8,12 +8,16 @@ import { transactionArgs } from "../../../src/engine/transactions/codec.ts";
 import { tokenOf } from "../../../src/engine/transactions/watch-tokens.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { dumpOf } from "../../../src/rdb/dump.ts";
 import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
+import { isString, type Value } from "../../../src/values/value.ts";
 import { contentOf } from "../../support/value-content.ts";
+import { feedName } from "./features.ts";
 import { type Args, commandOf, commands, type Operation } from "./operation.ts";
 import { textOf } from "../world/virtual-client.ts";
 
+const coreTypes = ["list", "set", "hash", "zset", "stream"];
 const caller = { ...nobody, mayRunLong: true };
 
 export type Watched = Parameters<typeof transactionArgs>[0];
@@ -84,6 +88,12 @@ export class Specification {
     return !publishes && (after === null || Bun.deepEquals(after, dataOf([keyspace]))) ? null : "a change";
   }
 
+  /** Undefined for a key that does not exist. */
+  contentAt(dbIndex: number, key: string): unknown {
+    const entry = this.keyspace.db(dbIndex).peek(key, true);
+    return entry && partsOf(entry.value);
+  }
+
   watch({ calls, dbIndex }: Operation): Watched {
     return calls[0]
       .slice(1)
@@ -121,21 +131,25 @@ function callsOfScript(args: Args): Args[] {
   return calls;
 }
 
-/** The keys of all `keyspaces` that have not expired. A consumer's seen-time is left out, because the leader may not have logged it yet. */
+/** The keys of all `keyspaces` that have not expired, without the streams of the feed. */
 export function dataOf(keyspaces: readonly Keyspace[]): Map<string, unknown> {
   const data = new Map();
   for (const { databases } of keyspaces)
     for (const database of databases)
       for (const { key } of database.listing.storedEntries()) {
         const entry = database.peek(key, true);
-        if (entry === undefined) continue;
-        const content = contentOf(entry.value);
-        const isStream = content[0] === "stream";
-        const parts = isStream
-          ? content.map((part) => (part[0] === "consumer" ? part.slice(0, 2) : part))
-          : content;
+        if (entry === undefined || key.includes(feedName)) continue;
         const name = `${JSON.stringify(key)} of database ${database.index}`;
-        data.set(data.has(name) ? `a second ${name}` : name, [entry.expireAtMs, parts]);
+        data.set(data.has(name) ? `a second ${name}` : name, [entry.expireAtMs, partsOf(entry.value)]);
       }
   return data;
+}
+
+/** A consumer's seen-time is left out, because the leader may not have logged it yet. */
+function partsOf(value: Value): unknown {
+  if (!isString(value) && !coreTypes.includes(value.type)) return dumpOf(value);
+  const content = contentOf(value);
+  return content[0] === "stream"
+    ? content.map((part) => (part[0] === "consumer" ? part.slice(0, 2) : part))
+    : content;
 }

@@ -1,0 +1,50 @@
+// The features that a seed switches on, and that must not change any reply: a tier, a user with rules, a change feed and notifications.
+
+import type { SeededRandom } from "../../../src/base/random.ts";
+import { chance, pick } from "../../differential/generator/values.ts";
+import type { GatewayWorld } from "../gateways/gateway-world.ts";
+import { textOf } from "../world/virtual-client.ts";
+import type { Settings } from "../world/virtual-process.ts";
+import type { Args } from "./operation.ts";
+
+/** Its streams are keys that the specification does not have. */
+export const feedName = "the-feed";
+export const tierBudgets = ["0", "1", "1", "1", "300", "2kb"];
+
+export class Features {
+  readonly hasTier: boolean;
+  /** The commands with which a connection begins. */
+  readonly login: readonly Args[];
+  /** Of all nodes. */
+  readonly settings: Settings;
+  readonly #random: SeededRandom;
+  readonly #setUp: Args[] = [];
+
+  /** `seesAllKeys`: the clients use commands that would find or remove the streams of a feed. */
+  constructor(random: SeededRandom, seesAllKeys: boolean) {
+    this.#random = random;
+    this.hasTier = chance(random, 25);
+    this.settings = chance(random, 20) ? { "notify-keyspace-events": "KEA" } : {};
+    this.login = chance(random, 25) ? [["AUTH", "app", "secret"]] : [];
+    if (this.login.length > 0)
+      this.#setUp.push(["ACL", "SETUSER", "app", "on", ">secret", "%R~*", "%W~*", "&*", "+@all", "-debug"]);
+    if (chance(random, 25) && !seesAllKeys)
+      this.#setUp.push(["CHANGEFEED", "CREATE", feedName, "MAXLEN", "10", ...pick(random, [[], ["VALUES"]])]);
+  }
+
+  /** To be called when the cluster has formed. */
+  setUp({ shards, whole }: GatewayWorld): void {
+    const random = this.#random;
+    for (const machine of this.hasTier ? whole.machines.filter(({ isWitness }) => !isWitness) : []) {
+      const { disk, process } = machine;
+      const budget = pick(random, tierBudgets);
+      disk.isCached = () => chance(random, 30);
+      machine.reconfigure({ "tier-memory": budget });
+      process.run(() => void process.config.set(["tier-memory", budget]));
+    }
+    for (const args of this.#setUp) {
+      const reply = textOf(whole.call(shards[0].leader.name, args));
+      if (reply !== "OK") throw new Error(`${args.join(" ")} has got ${reply}`);
+    }
+  }
+}

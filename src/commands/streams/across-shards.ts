@@ -7,7 +7,7 @@ import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import { firstErrorOrFirst, type Layout, type Split, stepAt } from "../../engine/slots/splits.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import { parseId } from "./ids.ts";
-import { withoutClaim } from "./read-arguments.ts";
+import { groupNameOf, withoutClaim } from "./read-arguments.ts";
 
 /** XREAD and XREADGROUP, one stream at a time. */
 export function readingStreams(call: FoundCall, layout: Layout): Split {
@@ -41,7 +41,7 @@ export function readingStreams(call: FoundCall, layout: Layout): Split {
 export function readingAsConsumer(call: FoundCall, layout: Layout): Conditional {
   const { args } = call;
   const { steps, merge } = readingStreams(call, layout);
-  const group = args[args.findIndex((arg) => arg.toLowerCase() === "group") + 1]!;
+  const group = groupNameOf(args) ?? "";
   const keys = keysOf(call.command, args).map((at) => args[at]!);
   return {
     probes: steps.map((step, at) => ({ ...step, args: ["xpending", keys[at]!, group, "-", "+", "0"] })),

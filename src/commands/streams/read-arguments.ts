@@ -105,6 +105,12 @@ export function placeOfStreams(args: readonly string[]): number {
   return placeOf("streams", args);
 }
 
+/** The name of the group; of several, the last one counts. Undefined if the call has none, which is an error. */
+export function groupNameOf(args: readonly string[]): string | undefined {
+  const at = placeOf("group", args);
+  return at < 0 ? undefined : (groupNameOf(args.toSpliced(at, 3)) ?? args[at + 1]);
+}
+
 /** An invalid CLAIM stays, so that the call is still refused. */
 export function withoutClaim(args: readonly string[]): readonly string[] {
   const at = placeOf("claim", args);
@@ -112,7 +118,7 @@ export function withoutClaim(args: readonly string[]): readonly string[] {
   return isValid ? withoutClaim(args.toSpliced(at, 2)) : args;
 }
 
-function placeOf(word: "block" | "claim" | "streams", args: readonly string[]): number {
+function placeOf(word: "block" | "claim" | "group" | "streams", args: readonly string[]): number {
   for (let at = 1; at < args.length; at++) {
     const option = args[at]?.toLowerCase();
     if (option === word) return at;

@@ -126,9 +126,11 @@ export class LogSync {
     this.#stopped = true;
   }
 
-  /** The next `begin` syncs the log, even with log-fsync off. */
-  want(): void {
+  /** The next `begin` syncs the log, even with log-fsync off. Returns whether that would start a sync now. */
+  want(): boolean {
+    const { log } = this.#options;
     this.#isWanted = true;
+    return !this.isUnderWay && log.durableIndex < log.lastIndex;
   }
 
   /** Starts a sync of what is not synced yet, unless one is under way. */

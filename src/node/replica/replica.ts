@@ -238,8 +238,8 @@ export class Replica {
 
   /** Puts what is in the log now on disk soon, also with log-fsync off. */
   syncSoon(): void {
-    this.sync.want();
-    this.#schedule();
+    // A turn may call this again, so one that has nothing to sync would never be the last.
+    if (this.sync.want()) this.#schedule();
   }
 
   // ── Requests ────────────────────────────────────────────────────────────────────────────────────────────────────

@@ -41,6 +41,8 @@ export class LockRenewal {
   readonly #pace: RenewalPace;
   readonly #participants = new Map<ShardId, Participant>();
   #timer: Timer;
+  /** The renewals for a shard have been unanswered for half an election timeout. */
+  #hasStalled = false;
 
   constructor(session: Session, id: string, pace: RenewalPace) {
     this.#pace = pace;
@@ -72,8 +74,9 @@ export class LockRenewal {
     participant.heardMs = this.#session.clock.monotonicMs();
   }
 
-  /** A shard has aborted the attempt for lack of renewals. */
+  /** A shard has aborted the attempt for lack of renewals. If its link has stalled, more of them would only add to its load. */
   aborted(): void {
+    if (this.#hasStalled) return;
     this.#pace.rate = Math.min(4 * this.#pace.rate, renewalsPerElectionTimeout.most);
   }
 
@@ -98,8 +101,10 @@ export class LockRenewal {
     }
     this.#timer = this.#schedule();
     // On a slow line, the answer to the last renewal may wait behind the values of the PREPARE.
-    for (const [shardId, participant] of this.#participants)
+    for (const [shardId, participant] of this.#participants) {
+      this.#hasStalled ||= participant.open.size >= this.#pace.rate / 2;
       if (participant.open.size < openRenewalsMax) this.#renew(shardId, participant);
+    }
   }
 
   /** Only a request that was sent can be late: this node itself may have stalled. */

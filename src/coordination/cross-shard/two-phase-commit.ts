@@ -61,6 +61,7 @@ import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { homeForPop, homeReplyLimitOf, refusalOfReply, travelBytesMaxOf } from "./held-replies.ts";
 import { idDigits, type Rounds } from "./rounds.ts";
 import { abortOn, ask, askAll, callsOf, decoded, type Session } from "./session.ts";
+import { withKindOfShortage } from "./shortages.ts";
 
 /** What the attempts of one transaction have found out for the next. */
 export class Findings {
@@ -391,7 +392,7 @@ export class TwoPhaseCommit {
     if (decided?.outcome === "aborted") this.#renewal.aborted();
     if (answer.kind === "unsent" || decided?.outcome === "aborted") return this.#end("later");
     // The home has refused it, and so has aborted the transaction or will.
-    if (isRefused) return this.#end(answer);
+    if (isRefused) return this.#end(withKindOfShortage(answer, this.#prepared.values()));
     if (decided?.outcome !== "committed") return noReply;
     this.#hear(decided.clockMs);
     session.counts.commits++;

@@ -141,6 +141,11 @@ export class Room implements OperationRoom {
     return this.#entry.allowance !== null && this.isLimited;
   }
 
+  /** The disks limit the growth of the data, and not the memory. */
+  get lacksDisk(): boolean {
+    return this.#entry.allowance?.lacksDisk === true;
+  }
+
   get isNearlyUsedUp(): boolean {
     return this.isOn && this.#entry.dataBytes - this.#earlierBytes - this.#takenBytes < megabyte;
   }

@@ -153,6 +153,8 @@ export interface Prepared {
   readonly isFull?: boolean;
   /** For `Prepare.stubRequest`. `guessedBytes` is the size of all guessed values, sent or not. */
   readonly stubbed?: { readonly stubs: readonly Stub[]; readonly guessedBytes: number } | null;
+  /** The shard is short of disk space, and not of memory. Only with `stubbed`. */
+  readonly lacksDisk?: boolean;
   /** By how much the home may make the shard's keys grow. Only with `stubbed`, and only if the shard is short of space. */
   readonly growthBytesMax?: number | undefined;
   /** The size of the replies when the calls were tried. It is written first, and only for a request with a reply limit. */
@@ -292,6 +294,7 @@ export function readPrepare(reader: TextReader, id: string): Prepare {
 }
 
 const replyBytesWord = "reply-bytes";
+const lacksDiskWord = "lacks-disk";
 
 /** The reply of RAFT.PREPARE. */
 export function preparedTexts(prepared: Prepared): readonly string[] {
@@ -306,6 +309,7 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
   writeNeeds(writer, needs).flag(isFull === true);
   if (stubbed == null) return writer.texts;
   writeStubs(writer, stubbed.stubs).number(stubbed.guessedBytes);
+  if (prepared.lacksDisk === true) writer.text(lacksDiskWord);
   if (growthBytesMax !== undefined) writeSizes(writer.number(growthBytesMax), stubbed.stubs);
   return writer.texts;
 }
@@ -328,6 +332,7 @@ export function readPrepared(reader: TextReader): Prepared {
     needs: readNeeds(reader),
     isFull: !reader.isAtEnd && reader.flag(),
     stubbed: reader.isAtEnd ? null : { stubs: readStubs(reader), guessedBytes: reader.number() },
+    ...(reader.skips(lacksDiskWord) && { lacksDisk: true }),
     growthBytesMax: reader.isAtEnd ? undefined : reader.number(),
   };
   const { stubbed } = prepared;

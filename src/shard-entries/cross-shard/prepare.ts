@@ -182,6 +182,7 @@ function reportOf(context: DataContext, shard: Shard, prepare: Prepare): Omit<Fo
     owners: isWhole ? [...new Set(shard.table.runs().map(({ owner }) => owner))] : [],
     listed: prepare.listings == null ? null : listKeys(context, home === shard.id ? [] : prepare.listings),
     isFull: caller.noMemory && roundOf(id) !== null,
+    lacksDisk: caller.noDiskSpace === true || context.room.lacksDisk,
     growthBytesMax: home === shard.id ? undefined : growthBytesMaxOf(context),
   };
 }

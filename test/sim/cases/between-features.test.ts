@@ -156,3 +156,26 @@ test("a forwarded message precedes the reply to a later write of its entry", () 
   whole.run(10);
   expect(subscriber.ask("INCR n")).toEqual(["[message, news, first]", "2"]);
 });
+
+test.each([0, 1])("a script on two shards gets MISCONF when the disks of shard %d are full", (full) => {
+  const { world, whole } = worldOf({ shards: 2 });
+  const client = world.talk(world.addGateway(), "SET {a}1 old", "SET {b}1 old");
+  for (const { disk } of world.shards[full].machines) disk.capacityBytes = disk.usedBytes + 10_000;
+  const grow = () => client.ask(`APPEND {${"ab"[full]}}2 ${"x".repeat(1000)}`)[0];
+  for (let left = 200; left > 0 && !grow().startsWith("-"); left--) whole.run(20);
+  expect(grow()).toStartWith("-MISCONF");
+  const script = `"for _, key in ipairs(KEYS) do redis.call('SET', key, 'new') end"`;
+  expect(client.ask(`EVAL ${script} 2 {a}1 {b}1`)[0]).toStartWith("-MISCONF");
+  expect(client.ask("MGET {a}1 {b}1")).toEqual(["[old, old]"]);
+});
+
+test("XREADGROUP on several shards checks the group that it reads", () => {
+  const { world, leader } = worldOf({ shards: 2 });
+  const client = world.talk(leader, "XGROUP CREATE {a}1 only-a 0 MKSTREAM");
+  for (const key of ["{a}1", "{b}1"]) client.ask(`XGROUP CREATE ${key} g 0 MKSTREAM`, `XADD ${key} 1-0 f v`);
+  expect(client.ask("XREADGROUP GROUP g c GROUP only-a c STREAMS {a}1 {b}1 > >")[0]).toStartWith("-NOGROUP");
+  expect(client.ask("XPENDING {a}1 only-a - + 1")).toEqual(["[]"]);
+  expect(client.ask("XREADGROUP COUNT 1 NOACK STREAMS {a}1 {b}1 > GROUP")[0]).toStartWith(
+    "-ERR Missing GROUP",
+  );
+});

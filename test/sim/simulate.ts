@@ -4,6 +4,7 @@
 //   bun run sim -- --seeds 1000 --from 5001
 //   bun run sim -- --minutes 10            as many as fit
 //   bun run sim -- --seed 123              one, with the last events of its history as text
+//   bun run sim -- --all-features --seed 123 --reduce    the same, with only the commands and faults that its failure needs
 //   bun run sim -- --kind cluster=60 --kind shards=30    so many seeds of several kinds (history-kinds.ts)
 //   bun run sim -- --mutants               plants known bugs, and tells which seed of up to --seeds finds each
 //   bun run sim -- --mutants --only count-learners
@@ -25,7 +26,10 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { agedCounters } from "./aged-cluster.ts";
+import { runAllFeaturesSeed } from "./all-features/history.ts";
+import { reduce } from "./all-features/reduce.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
+import type { SeedResult } from "./history.ts";
 import { type HistoryKind, historyKinds } from "./history-kinds.ts";
 import { huntMutants, notePassing } from "./mutants/mutant-hunt.ts";
 import { runSeeds } from "./seed-pool.ts";
@@ -48,6 +52,7 @@ const { values } = parseArgs({
     minutes: { type: "string" },
     jobs: { type: "string" },
     lines: { type: "string" },
+    reduce: { type: "boolean", default: false },
     beyond: { type: "boolean", default: false },
     ...Object.fromEntries(kindFlags.map((flag) => [flag, { type: "boolean" } as const])),
     kind: { type: "string", multiple: true },
@@ -72,7 +77,7 @@ async function simulateOne(only: number): Promise<number> {
   const kinds = values.beyond ? [...faultKinds, ...kindsBeyondThePromise] : faultKinds;
   const histories = flaggedKind();
   const { run } = historyKinds[histories];
-  const result = await run(only, { traceLinesMax: linesMax, kinds });
+  const result = values.reduce ? reduced(only) : await run(only, { traceLinesMax: linesMax, kinds });
   const report = new SeedReport();
   report.add(result);
   if (result.failure === null) console.log(result.lines.join("\n"));
@@ -80,6 +85,15 @@ async function simulateOne(only: number): Promise<number> {
   console.log(report.summary(performance.now() - started));
   console.log(`seed ${only}: trace ${result.hash}, ${result.failure === null ? "passed" : "failed"}`);
   return result.failure === null ? 0 : 1;
+}
+
+function reduced(only: number): SeedResult {
+  if (flaggedKind() !== "allFeatures") refuse("--reduce needs --all-features");
+  const { parts, partsAtFirst, result } = reduce((some) =>
+    runAllFeaturesSeed(only, { traceLinesMax: linesMax }, some),
+  );
+  console.log([`${parts.length} of ${partsAtFirst} parts are left:`, ...parts].join("\n  "));
+  return result;
 }
 
 async function simulateMany(): Promise<number> {

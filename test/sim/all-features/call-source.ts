@@ -33,6 +33,10 @@ const unspecified = new Set(["spop", "object", "restore", "sort", "sort_ro"]);
 const onOneShard = new Set(["swapdb", "dbsize"]);
 const timeoutsMs = [0, 0, 20, 300, 2000, 15_000];
 const sampledCallCount = 300;
+const takingValues = new Set(["rpush", "lpush", "zadd", "xadd", "set", "hset", "sadd"]);
+/** Large requests and replies are counted, held and passed on in other ways than small ones. */
+const largeSizesBytes = [5000, 20_000, 40_000, 70_000, 300_000];
+const largeBytesMax = 1_500_000;
 
 /** Runs the calls in ARGV, each after its length. The last argument only makes the script's call unique. */
 const callsScript = `local replies, at = {}, 1
@@ -56,8 +60,9 @@ export class CallSource {
   readonly #commands;
   readonly #hasShards: boolean;
   #uniqueCount = 0;
+  #largeBytesLeft = 0;
 
-  constructor(random: SeededRandom, hasShards: boolean) {
+  constructor(random: SeededRandom, { hasLargeValues, hasShards }) {
     const groups = new Set([pick(random, likelyGroups)]);
     for (const group of [...Object.keys(fillers), "generic", "server"])
       if (chance(random, 10)) groups.add(group);
@@ -74,6 +79,7 @@ export class CallSource {
     const draw = this.drawer(random);
     const calls = Array.from({ length: sampledCallCount }, () => draw());
     this.keys = [...new Set(calls.flatMap(keysIn))];
+    if (hasLargeValues) this.#largeBytesLeft = largeBytesMax;
   }
 
   /** A function that returns the next call of one client. */
@@ -86,6 +92,7 @@ export class CallSource {
         // Each shard has a clock of its own.
         if (command === null || (expiresSoon && this.#hasShards)) continue;
         if (command.tips?.includes("nondeterministic_output") && !goesThroughLog(command)) continue;
+        if (takingValues.has(command.name) && chance(random, 30)) return this.#enlarged(args, random);
         if (command.waits?.(args) !== true) return args;
         // What these IDs stand for depends on when the command has begun to wait.
         if (args.includes("$") || args.includes("+")) continue;
@@ -93,6 +100,14 @@ export class CallSource {
         return args.with(at, String(pick(random, timeoutsMs) / unitMs));
       }
     };
+  }
+
+  #enlarged(args: Args, random: SeededRandom): Args {
+    const sizeBytes = pick(random, largeSizesBytes);
+    if (sizeBytes > this.#largeBytesLeft) return args;
+    this.#largeBytesLeft -= sizeBytes;
+    const at = commandOf(args).name === "set" ? 2 : -1;
+    return args.with(at, args.at(at).padEnd(sizeBytes, "."));
   }
 
   publish(random: SeededRandom): Args {

@@ -244,8 +244,10 @@ export class Checker {
     const open = operations.find(({ reply }) => reply === null);
     if (open === undefined || endedMs !== this.#run.endMs) return;
     cursor.at = operations.indexOf(open);
-    if (this.#specification.differenceTo({ kind: "nil" }, open, []) !== null)
-      this.#fail(cursor, "it is still blocked, although it could be served");
+    const served = this.#specification.differenceTo({ kind: "nil" }, open, []);
+    // A key that gets another type wakes no client.
+    if (served !== null && !served.startsWith("-WRONGTYPE"))
+      this.#fail(cursor, `it is still blocked, although it could be served: ${brief(served, 200)}`);
   }
 
   /** Of the current state. */

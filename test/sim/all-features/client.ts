@@ -1,7 +1,7 @@
 // One client of a history. It sends operations alone, in pipelines, and while earlier ones are open, and connects again when its connection
 // has ended. It judges no reply: checker.ts does that afterwards.
 
-import type { SeededRandom } from "../../../src/base/random.ts";
+import { SeededRandom } from "../../../src/base/random.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
@@ -18,12 +18,15 @@ import {
   signaturesOf,
   timeoutMsOf,
   keysIn,
+  describeOperation,
 } from "./operation.ts";
+import type { Parts } from "./parts.ts";
 
 /** What all clients of a history share. */
 export interface Audience {
   readonly world: VirtualWorld;
   readonly source: CallSource;
+  readonly parts: Parts;
   readonly connections: Connection[];
   /** Those of the writes whose outcome is not known. */
   readonly openSignatures: Set<string>;
@@ -40,9 +43,11 @@ const actions = ["command", "transaction", "watch", "script", "publish", "subscr
 const openCountMax = 24;
 
 export class Client {
-  readonly #name: string;
+  readonly name: string;
   readonly #audience: Audience;
+  /** For what it sends, and for when it does, so that a shorter wait changes no later command. */
   readonly #random: SeededRandom;
+  readonly #pace: SeededRandom;
   readonly #nextCall: () => Args;
   /** Its own mix, in which an action may be missing or repeated. */
   readonly #actions: readonly (typeof actions)[number][];
@@ -67,9 +72,10 @@ export class Client {
   #dbIndex = 0;
 
   constructor(name: string, audience: Audience, random: SeededRandom) {
-    this.#name = name;
+    this.name = name;
     this.#audience = audience;
     this.#random = random;
+    this.#pace = new SeededRandom(random.uint32());
     this.#nextCall = audience.source.drawer(random);
     this.#isWorker = chance(random, 30);
     this.#actions = [
@@ -104,7 +110,7 @@ export class Client {
   }
 
   *#live(): Steps {
-    const random = this.#random;
+    const random = this.#pace;
     const audience = this.#audience;
     while (!audience.isStopped) {
       this.#connect();
@@ -126,14 +132,14 @@ export class Client {
 
   #mustWait(): boolean {
     const count = this.#open.length;
-    return count > 0 && (this.#isWorker || count > openCountMax || chance(this.#random, this.#patience));
+    return count > 0 && (this.#isWorker || count > openCountMax || chance(this.#pace, this.#patience));
   }
 
   #connect(): void {
     const { connections, login, targets, world } = this.#audience;
     const target = pick(this.#random, targets());
     const protocol = this.#actions.includes("subscribe") ? 3 : pick(this.#random, [2, 3]);
-    const name = `${this.#name}.${connections.length}`;
+    const name = `${this.name}.${connections.length}`;
     const invalidations = protocol === 3 && chance(this.#random, 40) ? [] : null;
     this.#connection = {
       name,
@@ -233,9 +239,9 @@ export class Client {
     this.#dbIndex = dbIndex;
   }
 
-  /** Null, without sending anything, if a like write is open. */
+  /** Null, without sending anything, if a like write is open or the operation is left out. */
   #send(kind: OperationKind, calls: readonly Args[]): Operation | null {
-    const { openSignatures, world } = this.#audience;
+    const { openSignatures, parts, world } = this.#audience;
     const operation: Operation = {
       kind,
       calls,
@@ -248,6 +254,8 @@ export class Client {
     };
     const signatures = signaturesOf(operation);
     if (this.#socket.isOver || signatures.some((each) => openSignatures.has(each))) return null;
+    const isOptional = kind === "command" || kind === "transaction";
+    if (isOptional && !parts.hasNext(this.name, () => describeOperation(operation))) return null;
     for (const signature of signatures) openSignatures.add(signature);
     const sent = kind === "transaction" ? [["MULTI"], ...calls, ["EXEC"]] : calls;
     this.#open.push({ operation, skippedCount: sent.length - 1 });

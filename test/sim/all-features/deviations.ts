@@ -11,9 +11,12 @@ import { type Connection, errorOf, type Operation } from "./operation.ts";
  *   server      a node is faulty, or its links are
  *   loss        the process has died or hangs
  *   memory      the process, or a node, is short of memory
+ *   disk        a node is short of disk space
+ *   restart     all nodes of a shard restart at once
  *   migration   a slot is changing its owner
  */
-export type CauseKind = "leading" | "lossy" | "slow" | "server" | "loss" | "memory" | "migration";
+export type CauseKind =
+  "leading" | "lossy" | "slow" | "server" | "loss" | "memory" | "disk" | "restart" | "migration";
 
 export interface Cause {
   readonly kind: CauseKind;
@@ -55,6 +58,7 @@ interface Row {
 }
 
 const outOfMemory = /^(EXECABORT .*)?OOM /;
+const outOfSpace = /^(EXECABORT .*)?MISCONF /;
 const outage = /^(EXECABORT .*)?(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN) /;
 const givenUpRead = /^ERR Two leaders were lost/;
 const stoppedScript = /^(EXECABORT .*)?ERR Script stopped after \d+ steps/;
@@ -64,6 +68,11 @@ export const acceptedDeviations: readonly Row[] = [
     deviation: "error",
     cause: "A node, or the client's gateway, is short of memory.",
     holds: ({ error, had }) => outOfMemory.test(error) && had("memory"),
+  },
+  {
+    deviation: "error",
+    cause: "Nodes are short of disk space.",
+    holds: ({ error, had }) => outOfSpace.test(error) && had("disk"),
   },
   {
     deviation: "error",
@@ -120,6 +129,12 @@ export const acceptedDeviations: readonly Row[] = [
     holds: ({ connection, had }) => had("memory", connection.target),
   },
   {
+    deviation: "closed connection",
+    cause:
+      "All nodes of a shard have restarted, so that none has an outcome or a message that the client lacks.",
+    holds: ({ had }) => had("restart"),
+  },
+  {
     deviation: "failed EXEC",
     cause: "A slot has begun to migrate since `WATCH`.",
     holds: ({ had }) => had("migration"),
@@ -151,7 +166,8 @@ export const acceptedDeviations: readonly Row[] = [
 /** Whether it is an error that the specification never gives. */
 export function isDeviating(error: string | null): boolean {
   return (
-    error !== null && [outOfMemory, outage, stoppedScript, givenUpRead].some((pattern) => pattern.test(error))
+    error !== null &&
+    [outOfMemory, outOfSpace, outage, stoppedScript, givenUpRead].some((pattern) => pattern.test(error))
   );
 }
 

@@ -6,6 +6,7 @@ import type { GatewayWorld } from "../gateways/gateway-world.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { Settings } from "../world/virtual-process.ts";
 import type { Args } from "./operation.ts";
+import type { Parts } from "./parts.ts";
 
 /** Its streams are keys that the specification does not have. */
 export const feedName = "the-feed";
@@ -21,14 +22,15 @@ export class Features {
   readonly #setUp: Args[] = [];
 
   /** `seesAllKeys`: the clients use commands that would find or remove the streams of a feed. */
-  constructor(random: SeededRandom, seesAllKeys: boolean) {
+  constructor(random: SeededRandom, parts: Parts, seesAllKeys: boolean) {
+    const draw = (name: string, percent: number): boolean => chance(random, percent) && parts.has(name);
     this.#random = random;
-    this.hasTier = chance(random, 25);
-    this.settings = chance(random, 20) ? { "notify-keyspace-events": "KEA" } : {};
-    this.login = chance(random, 25) ? [["AUTH", "app", "secret"]] : [];
+    this.hasTier = draw("tier", 25);
+    this.settings = draw("notifications", 20) ? { "notify-keyspace-events": "KEA" } : {};
+    this.login = draw("user", 25) ? [["AUTH", "app", "secret"]] : [];
     if (this.login.length > 0)
       this.#setUp.push(["ACL", "SETUSER", "app", "on", ">secret", "%R~*", "%W~*", "&*", "+@all", "-debug"]);
-    if (chance(random, 25) && !seesAllKeys)
+    if (draw("change feed", seesAllKeys ? 0 : 25))
       this.#setUp.push(["CHANGEFEED", "CREATE", feedName, "MAXLEN", "10", ...pick(random, [[], ["VALUES"]])]);
   }
 

@@ -17,6 +17,7 @@ import { Causes, hasUnknownOutcome } from "./deviations.ts";
 import { CommitTimes, executionsOf, recordingPipelines } from "./executions.ts";
 import { Faults } from "./faults.ts";
 import { Features } from "./features.ts";
+import { Parts } from "./parts.ts";
 import { writesOf } from "./write-order.ts";
 import { describeOperation } from "./operation.ts";
 
@@ -28,8 +29,12 @@ const patientSettings = { "leader-wait-timeout": "15000", "proxy-response-timeou
 const slowPipeBytes = 1000;
 const restLimitMs = 60_000;
 
-export function runAllFeaturesSeed(seed: number, { traceLinesMax = 0 }: HistoryOptions = {}): SeedResult {
-  return new History(seed, traceLinesMax).run();
+export function runAllFeaturesSeed(
+  seed: number,
+  { traceLinesMax = 0 }: HistoryOptions = {},
+  parts = new Parts(),
+): SeedResult {
+  return new History(seed, traceLinesMax, parts).run();
 }
 
 class History {
@@ -49,7 +54,7 @@ class History {
   readonly #usesNodes: boolean;
   readonly #counts: Record<string, number> = {};
 
-  constructor(seed: number, traceLinesMax: number) {
+  constructor(seed: number, traceLinesMax: number, parts: Parts) {
     const random = randomStream(seed, "all-features");
     this.#seed = seed;
     this.#random = random;
@@ -64,8 +69,10 @@ class History {
           "proxy-response-timeout": pick(random, ["1000", "4000"]),
         };
     const shards = pick(random, [1, 1, 1, 2, 2, 3]);
-    const source = new CallSource(random, shards > 1);
-    this.#features = new Features(this.#newRandom(), source.seesAllKeys);
+    const hasLargeValues = chance(random, 15) && parts.has("large values");
+    if (hasLargeValues) this.#swarm = forLargeValues(this.#swarm);
+    const source = new CallSource(random, { hasShards: shards > 1, hasLargeValues });
+    this.#features = new Features(this.#newRandom(), parts, source.seesAllKeys);
     const modes = [{ "follower-mode": "standalone" }, { standalone: "yes" }];
     const settings = {
       ...this.#swarm.settings,
@@ -90,6 +97,7 @@ class History {
     this.#audience = {
       world: whole,
       source,
+      parts,
       connections: [],
       openSignatures: new Set(),
       targets: () => this.#targets(),
@@ -170,7 +178,7 @@ class History {
     const clients = Array.from(
       { length: 2 + random.below(6) },
       (_, at) => new Client(`client ${at + 1}`, this.#audience, this.#newRandom()),
-    );
+    ).filter(({ name }) => this.#audience.parts.has(name));
     const { electionTimeoutMs } = this.#swarm;
     const faults = new Faults({
       world: this.#world,
@@ -179,8 +187,7 @@ class History {
       mover: this.#mover,
       slots: this.#slots,
       random: this.#newRandom(),
-      electionTimeoutMs,
-      responseTimeoutMs: this.#swarm.responseTimeoutMs,
+      swarm: this.#swarm,
       counts: this.#counts,
     });
     for (const client of clients) client.start();
@@ -238,4 +245,15 @@ class History {
   #newRandom(): SeededRandom {
     return new SeededRandom(this.#random.uint32());
   }
+}
+
+/** The tiny windows of the swarm would make a large value take minutes. */
+function forLargeValues(swarm: Swarm): Swarm {
+  const settings = {
+    "snapshot-req-max-size": "64kb",
+    "log-max-file-size": "1mb",
+    "max-uncommitted-size": "256mb",
+  };
+  const network = { ...swarm.network, pipeBytes: 2 ** 20, lossEvery: 0 };
+  return { ...swarm, settings: { ...swarm.settings, ...settings }, network };
 }

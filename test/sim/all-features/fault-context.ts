@@ -1,0 +1,43 @@
+// What the faults of a history with all features act on, and how they record themselves and their causes for deviations.ts.
+
+import type { SeededRandom } from "../../../src/base/random.ts";
+import type { GatewayWorld } from "../gateways/gateway-world.ts";
+import type { MoveMaker } from "../shards/move-maker.ts";
+import type { Swarm } from "../swarm.ts";
+import type { Audience } from "./client.ts";
+import type { CauseKind, Causes } from "./deviations.ts";
+
+export interface FaultContext {
+  readonly world: GatewayWorld;
+  readonly audience: Audience;
+  readonly causes: Causes;
+  readonly mover: MoveMaker;
+  /** Those that have keys. */
+  readonly slots: readonly number[];
+  readonly random: SeededRandom;
+  readonly swarm: Swarm;
+  /** Faults by kind, to which these are added. */
+  readonly counts: Record<string, number>;
+}
+
+/** Returns the function that ends the cause. */
+export function beginCause(
+  { causes, world }: FaultContext,
+  kind: CauseKind,
+  hosts: readonly { readonly name: string }[],
+  noticeMs?: number,
+): () => void {
+  const { time } = world.whole;
+  const begun = hosts.map(({ name }) => Object.assign(causes.begin(kind, name, time.nowMs), { noticeMs }));
+  return () => begun.forEach((cause) => (cause.toMs = time.nowMs));
+}
+
+export function recordFault(
+  { counts, world }: FaultContext,
+  kind: string,
+  hosts: readonly { readonly name: string }[],
+  detail = "",
+): void {
+  counts[kind] = (counts[kind] ?? 0) + 1;
+  world.whole.trace.event(hosts.map(({ name }) => name).join(), `fault: ${kind} ${detail}`);
+}

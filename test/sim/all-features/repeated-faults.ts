@@ -1,0 +1,127 @@
+// The faults and changes that may overlap with all others. A seed draws each family by itself, and then repeats it.
+
+import { chance, pick } from "../../differential/generator/values.ts";
+import type { Steps } from "../gateways/steps.ts";
+import { beginCause, type FaultContext, recordFault } from "./fault-context.ts";
+
+export interface Family {
+  readonly name: string;
+  /** Of the seeds to which it applies. */
+  readonly percent: number;
+  readonly applies?: (context: FaultContext) => boolean;
+  readonly strike: (context: FaultContext) => Steps;
+}
+
+const megabyte = 2 ** 20;
+const machineBytes = 512 * megabyte;
+const stallMsMax = 2500;
+
+export const repeatedFaults: readonly Family[] = [
+  { name: "migration", percent: 50, applies: ({ world }) => world.shards.length > 1, strike: migrate },
+  { name: "memory taken", percent: 30, strike: takeMemory },
+  { name: "disk space taken", percent: 15, strike: takeDiskSpace },
+  { name: "slow disks", percent: 15, strike: slowDisks },
+  { name: "wrong clock", percent: 10, strike: setClock },
+  { name: "leadership transfer", percent: 20, strike: transferLeadership },
+  { name: "stalled gateway", percent: 30, applies: ({ world }) => world.gateways.length > 0, strike: stall },
+];
+
+function* migrate(context: FaultContext): Steps {
+  const { mover, random, slots, world } = context;
+  const slot = pick(random, slots);
+  const owner = mover.ownerOf(slot);
+  if (owner === undefined) return;
+  const end = beginCause(context, "migration", [{ name: "" }]);
+  const others = world.shards.filter((shard) => shard !== owner);
+  mover.move(owner, pick(random, others), [slot]);
+  do {
+    yield 1 + random.below(200);
+    mover.interfere();
+  } while (!mover.isIdle);
+  end();
+}
+
+/** Another program leaves so little that data, or also requests and replies, are refused. */
+function* takeMemory(context: FaultContext): Steps {
+  const { random, world } = context;
+  const hosts = someHosts(context, world.gateways);
+  const leftBytes = pick(random, [20, 30, 45, 60, 70]) * megabyte;
+  recordFault(context, "memory-taken", hosts, `(${leftBytes / megabyte} MB left)`);
+  const end = beginCause(context, "memory", hosts);
+  for (const { memory } of hosts)
+    Object.assign(memory, { limitBytes: machineBytes, otherBytes: machineBytes - leftBytes });
+  yield aWhile(context);
+  for (const { memory } of hosts) memory.otherBytes = 0;
+  end();
+}
+
+function* takeDiskSpace(context: FaultContext): Steps {
+  const machines = someHosts(context, []);
+  const leftBytes = pick(context.random, [0, 10_000, 100_000, megabyte]);
+  recordFault(context, "disk-space-taken", machines, `(${leftBytes} bytes left)`);
+  const ends = [beginCause(context, "disk", machines), beginCause(context, "server", machines)];
+  for (const { disk } of machines) disk.capacityBytes = disk.usedBytes + leftBytes;
+  yield aWhile(context);
+  for (const { disk } of machines) disk.capacityBytes = Infinity;
+  for (const end of ends) end();
+}
+
+function* slowDisks(context: FaultContext): Steps {
+  const { diskSpeed, electionTimeoutMs } = context.swarm;
+  const machines = someHosts(context, []);
+  const syncMs = electionTimeoutMs * pick(context.random, [0.2, 0.8, 1.5]);
+  recordFault(context, "slow-disks", machines, `(${Math.round(syncMs)} ms)`);
+  const end = beginCause(context, "server", machines);
+  for (const machine of machines)
+    machine.diskSpeed = { ...diskSpeed, syncMsMin: 0.9 * syncMs, backgroundMsMax: syncMs, loopMsMax: syncMs };
+  yield aWhile(context);
+  for (const machine of machines) machine.diskSpeed = diskSpeed;
+  yield () => machines.every(({ diskBusyUntilMs }) => diskBusyUntilMs <= context.world.whole.time.nowMs);
+  end();
+}
+
+function* setClock(context: FaultContext): Steps {
+  const { random, world } = context;
+  const machine = pick(random, world.whole.machines);
+  machine.wallOffsetMs = pick(random, [700, 60_000, 86_400_000]) * (chance(random, 50) ? 1 : -1);
+  recordFault(context, "wrong-clock", [machine], `(${machine.wallOffsetMs} ms)`);
+  yield aWhile(context);
+  machine.wallOffsetMs = 0;
+  // The nodes compare their clocks from time to time, so another one that is wrong soon would make it two.
+  yield 10 * context.swarm.electionTimeoutMs;
+}
+
+function* transferLeadership(context: FaultContext): Steps {
+  const { random, swarm, world } = context;
+  const { leader } = pick(random, world.shards);
+  if (leader === undefined) return;
+  recordFault(context, "leadership-transfer", [leader]);
+  const end = beginCause(context, "server", [leader]);
+  const client = world.whole.connect(leader.name);
+  client.send(["RAFT.TRANSFER_LEADER"], () => undefined);
+  yield swarm.electionTimeoutMs;
+  client.close();
+  end();
+}
+
+/** All links of a gateway stall, and then deliver what was sent. */
+function* stall(context: FaultContext): Steps {
+  const { random, world } = context;
+  const gateway = pick(random, world.gateways);
+  recordFault(context, "gateway-stalled", [gateway]);
+  const end = beginCause(context, "loss", [gateway]);
+  const heal = world.cut(gateway, world.whole.machines);
+  yield random.below(stallMsMax);
+  heal();
+  end();
+}
+
+/** The machines of one shard, all machines, or one of them and `others`. */
+function someHosts({ random, world: { shards, whole } }: FaultContext, others) {
+  const one = pick(random, [...whole.machines, ...others]);
+  return pick(random, [pick(random, shards).machines, whole.machines, [one]]);
+}
+
+function aWhile({ random, swarm }: FaultContext): number {
+  return random.below(3 * swarm.electionTimeoutMs);
+}

@@ -106,19 +106,19 @@ test("the replies of one entry share its room", () => {
   const replica = new Replica();
   const keys = Array.from({ length: 10 }, (_, at) => `k${at}`);
   for (const key of keys) replica.one(null, ["RPUSH", key, job]);
-  const replies = replica.entry(free(11), ...keys.map((key) => `RPOP ${key}`));
+  const replies = replica.entry({ ...free(11), dataBytes: 0 }, ...keys.map((key) => `RPOP ${key}`));
   expect(replies.map((reply) => reply.startsWith(needs))).toEqual(keys.map((_, at) => at >= 3));
   expect(replica.one(null, "DBSIZE")).toBe("(integer) 7");
 });
 
 test.each([5000, 240_000, 2_000_000])(
-  "pops of %d bytes share the room of all entries in flight",
+  "on full nodes, pops of %d bytes share the room of all entries in flight",
   (sizeBytes) => {
     const replica = new Replica();
     const count = Math.ceil((60 * megabyte) / sizeBytes);
     const element = "x".repeat(sizeBytes);
     replica.one(null, ["RPUSH", "jobs", ...Array.from({ length: count }, () => element)]);
-    const given = { ...free(40), baseBytes: replica.keyspace.dataBytes };
+    const given = { ...free(40), dataBytes: 4096, baseBytes: replica.keyspace.dataBytes };
     const popMegabytes = () => {
       const replies = replica.entry(
         given,
@@ -134,6 +134,24 @@ test.each([5000, 240_000, 2_000_000])(
     expect(popMegabytes()).toBeLessThan(9);
   },
 );
+
+test("nodes that are not full can pop more than they have left", () => {
+  const replica = new Replica();
+  const job = "x".repeat(megabyte);
+  replica.one(null, ["RPUSH", "jobs", ...Array.from({ length: 90 }, () => job)]);
+  const given = { ...free(80), dataBytes: 50 * megabyte, baseBytes: replica.keyspace.dataBytes };
+  for (const count of [50, 20, 20]) replica.entry(given, ...Array.from({ length: count }, () => "LPOP jobs"));
+  expect(replica.one(null, "LLEN jobs")).toBe("(integer) 0");
+});
+
+test.each([200, 90])("a deleted bitmap is no reply that waits, with %d MB left", (megabytes) => {
+  const replica = new Replica();
+  replica.one(null, ["RPUSH", "jobs", "x".repeat(2 * megabyte)]);
+  replica.one(null, `SETBIT big ${250 * 8 * megabyte} 1`);
+  const given = { ...free(megabytes), baseBytes: replica.keyspace.dataBytes };
+  replica.entry(given, "DEL big");
+  expect(replica.entry(given, "LPOP jobs")[0].length).toBeGreaterThan(2 * megabyte);
+});
 
 test("a feed on other keys does not multiply a result", () => {
   const replica = new Replica();

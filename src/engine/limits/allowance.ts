@@ -95,9 +95,11 @@ export class AllowanceInUse {
     this.#seenDefinitionBytes = 0;
     const grownBytes = this.growthOfAll() - allowance.baseBytes;
     const earlierBytes = Math.max(0, grownBytes) * memoryFactor;
-    this.removedBytes = Math.max(0, -grownBytes);
     this.dataBytes = leftOf(allowance.dataBytes, earlierBytes, 2 * entryBytes);
     this.workBytes = leftOf(allowance.workBytes, earlierBytes, 2 * entryBytes);
+    // No replies that large were admitted, so a large key was deleted.
+    const isDeletion = -grownBytes > 2 * this.workBytes;
+    this.removedBytes = Math.max(0, isDeletion ? this.workBytes / 2 : -grownBytes);
   }
 
   /** What the data may grow by with so many reserves beyond the first. */

@@ -87,6 +87,8 @@ export class Room implements OperationRoom {
   /** What earlier operations of the entry have added to the data, and their replies. */
   #earlierBytes = 0;
   #earlierReplyBytes = 0;
+  /** How much of those replies they have removed from the data. */
+  #earlierRemovedBytes = 0;
   #mayBeRefused = false;
   #replyBytesMax = 0;
   #heldBytesMax = Infinity;
@@ -117,12 +119,14 @@ export class Room implements OperationRoom {
     this.#entry.beginEntry(allowance, entryBytes);
     this.#mayBeRefused = false;
     this.#earlierBytes = this.#earlierReplyBytes = this.#takenBytes = this.#replyBytes = 0;
+    this.#earlierRemovedBytes = 0;
   }
 
   beginOperation(call: Call, isServed: boolean): void {
     const { caller, command, isAdmitted } = call;
     this.#earlierBytes += this.#netBytes;
     this.#earlierReplyBytes += this.#replyBytes;
+    if (this.#addedBytes < 0) this.#earlierRemovedBytes += Math.min(this.#replyBytes, -this.#addedBytes);
     this.#mayBeRefused = mayBeRefused(command) && isAdmitted !== true;
     // Only one node knows where the client of a blocked command is.
     const isDirect = !(call.hasOrigin ?? call.origin != null) && !isServed && this.part === "none";
@@ -172,6 +176,11 @@ export class Room implements OperationRoom {
   /** As `AllowanceInUse.dataBytesWith`, after the entry's earlier operations. */
   dataBytesWith(reserveCount: number): number {
     return this.#entry.dataBytesWith(reserveCount) - this.#earlierBytes;
+  }
+
+  /** What an operation may take that begins now. */
+  get workBytes(): number {
+    return this.#workBytes;
   }
 
   grow(bytes: number): void {
@@ -332,7 +341,13 @@ export class Room implements OperationRoom {
   /** What earlier operations and prepared cross-shard transactions have left. */
   get #workBytes(): number {
     const reservedBytes = this.#keyspace.shard?.transactions.memoryBytes ?? 0;
-    return this.#entry.workBytes - this.#earlierBytes - this.#earlierReplyBytes - reservedBytes;
+    const replyBytes = this.#earlierReplyBytes - this.#reusedOf(this.#earlierRemovedBytes);
+    return this.#entry.workBytes - this.#earlierBytes - replyBytes - reservedBytes;
+  }
+
+  /** How much of the memory of removed data their replies can use. It is free only after a garbage collection, which full nodes cannot await. */
+  #reusedOf(removedBytes: number): number {
+    return Math.max(0, Math.min(removedBytes / 2, this.#entry.dataBytes));
   }
 
   #temporaryBytesMax(freeBytes: number): number {
@@ -344,7 +359,10 @@ export class Room implements OperationRoom {
     if (!this.isOn) return Infinity;
     const { removedBytes } = this.#entry;
     const copyBytes = Math.min(removedBytes + this.#earlierReplyBytes, replyCopyBytesMax);
-    return Math.max(leastReplyBytes, this.#grantedBytes, this.#workBytes - removedBytes - copyBytes);
+    const ofEntryBytes = this.#earlierRemovedBytes;
+    const reusedBytes = this.#reusedOf(removedBytes + ofEntryBytes) - this.#reusedOf(ofEntryBytes);
+    const leftBytes = this.#workBytes + reusedBytes - removedBytes - copyBytes;
+    return Math.max(leastReplyBytes, this.#grantedBytes, leftBytes);
   }
 
   /** What an operation may take although the allowance is used up. */

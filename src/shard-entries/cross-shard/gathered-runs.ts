@@ -11,8 +11,8 @@ import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import { type Changes, Gathering } from "./gathering.ts";
-import { fullShardGrowthBytesMax } from "./growth-limits.ts";
-import type { AllKeys, Commit, Stub } from "./messages.ts";
+import { fullShardLimit } from "./growth-limits.ts";
+import type { AllKeys, Commit, GrowthLimit, Stub } from "./messages.ts";
 import { type Finder, NeedsFinder } from "./needs.ts";
 import { runCalls } from "./parts.ts";
 import { type PartResult, scopeOf, type StoredPart } from "./stored-parts.ts";
@@ -63,8 +63,8 @@ export class GatheredRound {
   readonly #stubs: readonly Stub[] | null;
   readonly #readOnly: readonly NamedKey[];
   readonly #flushes: InnerCall[] = [];
-  /** The keys of each shard that is short of space, and by how much they may grow. */
-  readonly #limited: readonly { readonly keys: readonly NamedKey[]; readonly growthBytesMax: number }[];
+  /** The keys of each shard that is short of space, and what may become of them. */
+  readonly #limited: readonly (GrowthLimit & { readonly keys: readonly NamedKey[] })[];
   /** For each of those shards, the sizes of its keys at the start. */
   #startSizes: readonly (readonly number[])[] = [];
   /** As in `PartScope`. A shard whose machine is full lets its keys grow by little. */
@@ -81,14 +81,15 @@ export class GatheredRound {
     this.#context = context;
     this.#part = isFull === true ? { ...part, caller: { ...part.caller, noMemory: true } } : part;
     // A coordinator of 0.19 tells only that some shard is full.
-    const defaultBytes =
-      isFull === true && (growthLimits?.size ?? 0) === 0 ? fullShardGrowthBytesMax : undefined;
+    const defaultLimit = isFull === true && (growthLimits?.size ?? 0) === 0 ? fullShardLimit : undefined;
     this.#limited = (context.attempts.needsLimits ? gathered : []).flatMap(({ keys, shardId }) => {
-      const growthBytesMax = growthLimits?.get(shardId) ?? defaultBytes;
-      return growthBytesMax === undefined ? [] : [{ keys, growthBytesMax }];
+      const limit = growthLimits?.get(shardId) ?? defaultLimit;
+      return limit === undefined ? [] : [{ ...limit, keys }];
     });
     this.#calls = foundCalls(context.commands, part.calls);
-    const hasMemory = [...(growthLimits?.values() ?? [])].every((bytes) => bytes > fullShardGrowthBytesMax);
+    const hasMemory = [...(growthLimits?.values() ?? [])].every(
+      ({ growthBytesMax }) => growthBytesMax > fullShardLimit.growthBytesMax,
+    );
     this.#mayBeAboveMaxmemory = this.#calls.length === 1 && isFull === true && hasMemory;
     this.#allKeys = allKeys ?? null;
     this.#gathering = new Gathering(context.keyspace, gathered, part, this.#calls);
@@ -164,17 +165,16 @@ export class GatheredRound {
     const failure = this.#finder.needs ?? refusal;
     if (failure !== null) return failure;
     if (this.#changesReadOnlyKey) return crossShardErrors.gatewayMayNotChange;
-    if (
-      this.#limited.some(
-        ({ growthBytesMax, keys }, at) => this.#growthOf(keys, this.#startSizes[at]!) > growthBytesMax,
-      )
-    )
-      return errorFor.transactionDiscarded(errors.outOfMemory);
+    const isBeyondLimit = this.#limited.some(
+      ({ changedBytesMax, growthBytesMax, keys }, at) =>
+        this.#growthOf(keys, this.#startSizes[at]!) > growthBytesMax ||
+        this.#gathering.changedBytesOf(keys) > changedBytesMax,
+    );
     const { changedBytes } = this.#gathering;
+    if (changedBytes > travelBytesMax) return this.#tooLargeError();
+    if (isBeyondLimit) return errorFor.transactionDiscarded(errors.outOfMemory);
     // The changed keys go to the coordinator together with the replies.
-    return changedBytes > travelBytesMax
-      ? this.#tooLargeError()
-      : this.#context.room.refusalOfSender(changedBytes);
+    return this.#context.room.refusalOfSender(changedBytes);
   }
 
   /** A flush also removes keys of unknown size, so the keys that are added to a flushed database do not count. */

@@ -167,8 +167,15 @@ export class Gathering {
 
   /** The size of the keys that are sent back. */
   get changedBytes(): number {
-    const changed = this.#gathered.flatMap(({ keys }) => keys.filter((key) => this.#hasChanged(key)));
-    return sizeOfKeys(this.#keyspace, changed);
+    return this.changedBytesOf(this.#gathered.flatMap(({ keys }) => keys));
+  }
+
+  /** The same for some of the gathered keys. */
+  changedBytesOf(keys: readonly NamedKey[]): number {
+    return sizeOfKeys(
+      this.#keyspace,
+      keys.filter((key) => this.#hasChanged(key)),
+    );
   }
 
   /** The changes by shard, after the transaction has run these `flushes`. Nothing is sent back for the `readOnly` keys. */

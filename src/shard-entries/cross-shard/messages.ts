@@ -155,10 +155,17 @@ export interface Prepared {
   readonly stubbed?: { readonly stubs: readonly Stub[]; readonly guessedBytes: number } | null;
   /** The shard is short of disk space, and not of memory. Only with `stubbed`. */
   readonly lacksDisk?: boolean;
-  /** By how much the home may make the shard's keys grow. Only with `stubbed`, and only if the shard is short of space. */
-  readonly growthBytesMax?: number | undefined;
+  /** Only with `stubbed`, and only if the shard is short of space. */
+  readonly limit?: GrowthLimit | undefined;
   /** The size of the replies when the calls were tried. It is written first, and only for a request with a reply limit. */
   readonly replyBytes?: number | undefined;
+}
+
+/** What the home may make of a shard's keys, in bytes as MEMORY USAGE counts them. */
+export interface GrowthLimit {
+  readonly growthBytesMax: number;
+  /** The size of the keys that change, which are sent back whole. */
+  readonly changedBytesMax: number;
 }
 
 /** A message is published before the stored call at `at`. With `isOwn`, that call publishes it. */
@@ -210,8 +217,8 @@ export interface Commit {
   readonly isFull?: boolean;
   /** Those of all other shards, for a round with stubs. */
   readonly stubs?: readonly Stub[] | null;
-  /** `Prepared.growthBytesMax` of the other shards that have one. Only with `stubs`. */
-  readonly growthLimits?: ReadonlyMap<ShardId, number>;
+  /** `Prepared.limit` of the other shards that have one. Only with `stubs`. */
+  readonly growthLimits?: ReadonlyMap<ShardId, GrowthLimit>;
   /** Gathered keys that must not change. The home's leader adds them to a gateway's request, from feature level 18 on. */
   readonly readOnly?: readonly NamedKey[] | null;
 }
@@ -303,14 +310,14 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
   writer.text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
   writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
   writer.keys(prepared.existing).textList(prepared.owners);
-  const { growthBytesMax, isFull, listed, needs, stubbed } = prepared;
+  const { isFull, limit, listed, needs, stubbed } = prepared;
   if (listed == null && needs == null && isFull !== true && stubbed == null) return writer.texts;
   writer.optional(listed, (keys) => writeKeysOfShards(writer, keys));
   writeNeeds(writer, needs).flag(isFull === true);
   if (stubbed == null) return writer.texts;
   writeStubs(writer, stubbed.stubs).number(stubbed.guessedBytes);
   if (prepared.lacksDisk === true) writer.text(lacksDiskWord);
-  if (growthBytesMax !== undefined) writeSizes(writer.number(growthBytesMax), stubbed.stubs);
+  if (limit !== undefined) writeSizes(writeLimit(writer, limit), stubbed.stubs);
   return writer.texts;
 }
 
@@ -333,11 +340,19 @@ export function readPrepared(reader: TextReader): Prepared {
     isFull: !reader.isAtEnd && reader.flag(),
     stubbed: reader.isAtEnd ? null : { stubs: readStubs(reader), guessedBytes: reader.number() },
     ...(reader.skips(lacksDiskWord) && { lacksDisk: true }),
-    growthBytesMax: reader.isAtEnd ? undefined : reader.number(),
+    limit: reader.isAtEnd ? undefined : readLimit(reader),
   };
   const { stubbed } = prepared;
   if (stubbed == null || reader.isAtEnd) return prepared;
   return { ...prepared, stubbed: { ...stubbed, stubs: readSizes(reader, stubbed.stubs) } };
+}
+
+function writeLimit(writer: TextWriter, { changedBytesMax, growthBytesMax }: GrowthLimit): TextWriter {
+  return writer.number(growthBytesMax).number(changedBytesMax);
+}
+
+function readLimit(reader: TextReader): GrowthLimit {
+  return { growthBytesMax: reader.number(), changedBytesMax: reader.number() };
 }
 
 /** As a home stores it in a decision, and RAFT.FINISH carries it. */
@@ -399,7 +414,7 @@ export function commitArgs(clockMs: number, commit: Commit): readonly string[] {
   writeStubs(writer, commit.stubs);
   const limits = [...(commit.growthLimits ?? [])];
   if (limits.length === 0) return writer.texts;
-  writer.list(limits, ([shardId, bytes]) => writer.text(shardId).number(bytes));
+  writer.list(limits, ([shardId, limit]) => writeLimit(writer.text(shardId), limit));
   return writeSizes(writer, commit.stubs).texts;
 }
 
@@ -427,7 +442,9 @@ export function readCommit(reader: TextReader): Commit {
     isFull: !reader.isAtEnd && reader.flag(),
     allKeys: reader.optional(() => ({ ...readKeysOfShards(reader), listings: reader.keys() })),
     stubs: reader.isAtEnd ? null : readStubs(reader),
-    growthLimits: new Map(reader.isAtEnd ? [] : reader.list(() => [reader.text(), reader.number()] as const)),
+    growthLimits: new Map(
+      reader.isAtEnd ? [] : reader.list(() => [reader.text(), readLimit(reader)] as const),
+    ),
   };
   return commit.stubs == null || reader.isAtEnd
     ? commit

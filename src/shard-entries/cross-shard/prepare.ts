@@ -20,7 +20,7 @@ import { foundCalls, lockedNamesOf, namedKeysOf } from "../../engine/slots/footp
 import { keysTakenByCall } from "../../engine/slots/reserved-keys.ts";
 import { roundOf, startMsOf, transactionAgeMsMax } from "../../shard-state/transactions.ts";
 import { permitsPrepare } from "./gateway-rules.ts";
-import { growthBytesMaxOf } from "./growth-limits.ts";
+import { growthLimitOf } from "./growth-limits.ts";
 import { listKeys } from "./listing.ts";
 import {
   type Prepare,
@@ -183,7 +183,7 @@ function reportOf(context: DataContext, shard: Shard, prepare: Prepare): Omit<Fo
     listed: prepare.listings == null ? null : listKeys(context, home === shard.id ? [] : prepare.listings),
     isFull: caller.noMemory && roundOf(id) !== null,
     lacksDisk: caller.noDiskSpace === true || context.room.lacksDisk,
-    growthBytesMax: home === shard.id ? undefined : growthBytesMaxOf(context),
+    limit: home === shard.id ? undefined : growthLimitOf(context),
   };
 }
 

@@ -12,7 +12,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { ValueType } from "../../values/value.ts";
 import type { Prepare, Stub, StubRequest } from "./messages.ts";
-import { refusalOfTypes, sizeOfKeys, travelBytesMax, typesOfKeys } from "./travelling-values.ts";
+import { refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
 
 /** The keys of the call whose values it may need. A script needs none by itself. */
 export function keysReadBy(
@@ -109,12 +109,9 @@ export class Stubs {
     return mayBeMarker && entry.value === this.#marker ? type : null;
   };
 
-  /**
-   * The size of the key on its shard. A coordinator of 0.19 passes on no sizes. Then a stub counts as large as a value can be that replaces
-   * it, so that no transaction is refused which leaves the shard smaller.
-   */
+  /** The size of the key on its shard. A coordinator of 0.19 passes on no sizes, and then a stub counts as empty. */
   sizeOf(named: NamedKey): number {
     if (this.typeOf(named) === null) return sizeOfKeys(this.#keyspace, [named]);
-    return this.#stored.get(idOfKey(named))!.sizeBytes || travelBytesMax;
+    return this.#stored.get(idOfKey(named))!.sizeBytes ?? 0;
   }
 }

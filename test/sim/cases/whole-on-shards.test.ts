@@ -124,6 +124,21 @@ test("a script stays if it leaves a full shard no larger, although the removed v
   ).toEqual(["OK", "OK", outOfMemory, outOfMemory, "498", "OK"]);
 });
 
+test("a full shard gets no large value back, even if it has become smaller", () => {
+  const site = siteWithJobs();
+  const { talk } = site;
+  talk.ask(`SET {a}text ${"x".repeat(8 * megabyte)}`, `SETRANGE {b}k ${7 * megabyte} x`);
+  fillSecondShard(site);
+  const replace = (bytes) =>
+    `EVAL "redis.call('lpop', KEYS[1]) return redis.call('set', KEYS[3], redis.call('getrange', KEYS[2], 1, ${bytes}))" 3 {a}jobs {a}text {b}k`;
+  expect(talk.ask(replace(6 * megabyte), "LLEN {a}jobs", replace(400_000), "STRLEN {b}k")).toEqual([
+    `-${errors.outOfMemory}`,
+    "500",
+    "OK",
+    "400000",
+  ]);
+});
+
 /** It runs on the second shard, which has the larger value. */
 const popAnd = (calls) =>
   `EVAL "redis.call('lpop', KEYS[1]) redis.call('strlen', KEYS[2]) ${calls} return 1" 5 {b}jobs {b}text {a}text {a}k {b}k`;

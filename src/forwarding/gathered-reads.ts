@@ -59,7 +59,6 @@ export class GatheredReads {
     const position = isWrite ? this.#loggingPosition(client) : undefined;
     if (isWrite && position === undefined) return false;
     this.#send(client, position, null);
-    // Reads that were not sent go back at the end of the turn. Now they would start again behind `request`, which is being dispatched.
     return !client.broken;
   }
 

@@ -1,11 +1,15 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { createConnection } from "node:net";
+import type { GivenArguments } from "../../src/base/argument-views.ts";
 import type { Logger } from "../../src/base/logger.ts";
 import { MemoryBudget } from "../../src/base/memory-budget.ts";
 import { encodeRequest, encodeRequests } from "../../src/resp/request-encoder.ts";
+import type { Client } from "../../src/server/client/client.ts";
 import type { ClientSocket } from "../../src/server/client/peer-connection.ts";
+import type { Outcome } from "../../src/server/client/start-rule.ts";
 import { Serving, type ServingOptions } from "./serving.ts";
-import { plain } from "./test-client.ts";
+import { plain, type TestClient } from "./test-client.ts";
+import { ToyRouter } from "./toy-router.ts";
 import { long } from "../support/long-tests.ts";
 
 let serving: Serving | null = null;
@@ -52,6 +56,73 @@ class SlowSocket implements ClientSocket {
   pause(): void {}
   resume(): void {}
 }
+
+/** Has `action` run at the start of the next dispatch. */
+function duringNextDispatch(router: ToyRouter, action: () => void): void {
+  router.dispatch = (client: Client, sent: GivenArguments): Outcome => {
+    router.dispatch = ToyRouter.prototype.dispatch;
+    action();
+    return router.dispatch(client, sent);
+  };
+}
+
+/** A client whose `SET n 1` is under way. */
+async function clientWithOpenWrite(): Promise<{ client: TestClient; own: Client; router: ToyRouter }> {
+  const { router, server } = serve();
+  router.holds = true;
+  const client = await serving!.connect();
+  client.write("SET n 1\r\n");
+  await until(() => router.pending.length === 1);
+  const [own] = server.clients;
+  return { client, own, router };
+}
+
+describe("what a dispatch causes for its own connection", () => {
+  test("a request that comes back starts again before the command that was being dispatched", async () => {
+    const { client, router } = await clientWithOpenWrite();
+    router.dispatch = (): Outcome => {
+      router.dispatch = ToyRouter.prototype.dispatch;
+      router.takeAllBack();
+      return "waits";
+    };
+    client.write("INCR n\r\n");
+    await until(() => router.pending.length === 2);
+    expect(router.pending.map(({ args }) => args[0])).toEqual(["SET", "INCR"]);
+  });
+
+  test("a connection that is closed is forgotten after the dispatch, with the command that has started", async () => {
+    const { client, own, router } = await clientWithOpenWrite();
+    const seen: number[] = [];
+    duringNextDispatch(router, () => {
+      own.connection.close();
+      seen.push(own.queue.length, serving!.server.clientCount);
+    });
+    client.write("INCR n\r\n");
+    await client.untilClosed();
+    expect([...seen, own.queue.length, serving!.server.clientCount]).toEqual([1, 1, 0, 0]);
+  });
+
+  test("a place writes its reply after the dispatch, and the command that waited for it starts", async () => {
+    const { client, own, router } = await clientWithOpenWrite();
+    const events: string[] = [];
+    const writeReply = (): void => void events.push("reply");
+    own.place({ request: null, args: ["PING"], isReady: () => true, writeReply });
+    duringNextDispatch(router, () => {
+      router.answerAll();
+      events.push("dispatch");
+    });
+    expect(await client.exchange("ECHO x\r\n", "+OK\r\n$1\r\nx\r\n")).toBe("+OK\r\n$1\r\nx\r\n");
+    expect(events).toEqual(["dispatch", "reply"]);
+  });
+
+  test("a dispatch within a dispatch fails an assertion", async () => {
+    const { own } = await clientWithOpenWrite();
+    own.queue.enter("dispatch");
+    expect(() => own.queue.enter("dispatch")).toThrow("re-enter");
+    expect(() => own.queue.dropNewest()).toThrow("lose its place");
+    own.queue.leave();
+  });
+});
 
 describe("order of replies", () => {
   test("local and data commands mixed in one pipeline are answered in order", async () => {

@@ -169,7 +169,7 @@ export class ClientConnection implements WindowedInput {
 
   /** The reason why the input waits may have ended: continues with it. */
   resume(): void {
-    if (this.#processing) this.#host.processLater(this);
+    if (this.#processing || !this.#queue.isIdle) this.#host.processLater(this);
     else this.process();
   }
 
@@ -188,7 +188,7 @@ export class ClientConnection implements WindowedInput {
     const { length } = chunk;
     this.#parser.push(chunk);
     this.#timer?.received(this.client.lastActiveAtMs, this.receivedBytes);
-    this.process();
+    this.resume();
     this.#host.memoryBudget.record(2 * length);
     // Pausing the socket limits the input that waits. This limits one endless command, and the input of a blocked client.
     const isLimited = !this.#inputWaits || this.client.wait.isForOthers;
@@ -207,7 +207,7 @@ export class ClientConnection implements WindowedInput {
     // A deferred reply may take any time, and a client that has disconnected looks the same as one that has only ended its input.
     else if (this.client.wait.isForOthers) this.#socket.end();
     else if (this.client.wait.popsForGoneClient) this.close();
-    else this.process();
+    else this.resume();
   }
 
   #endedWhileWaiting(): void {
@@ -252,11 +252,15 @@ export class ClientConnection implements WindowedInput {
       const args = queue.unstarted.pop() ?? this.#parse();
       if (args === null) return this.#parser.error === null && this.#out.mode !== "skip";
       if (this.#refusal !== null && !this.#admitsGuest(stringsOf(args), this.#refusal)) return false;
-      if (!this.#dispatch(args)) {
-        queue.unstarted.push(args);
-        return false;
-      }
-      releaseArguments(args);
+      queue.enter("dispatch");
+      const waits = !this.#dispatch(args);
+      if (waits) queue.unstarted.push(args);
+      else releaseArguments(args);
+      // A reply that is written next has the waiting command offered again.
+      this.#inputWaits ||= waits;
+      queue.leave();
+      if (queue.writesAside) queue.advance();
+      if (waits) return false;
     }
     this.#host.processLater(this);
     return false;
@@ -502,9 +506,13 @@ export class ClientConnection implements WindowedInput {
   #release(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#out.drop();
+    this.#queue.whenIdle(() => this.#forget());
+  }
+
+  #forget(): void {
     this.#outageTimer?.cancel();
     this.#host.inputWindow.forget(this);
-    this.#out.drop();
     this.#queue.close();
     if (this.#takeover?.isDone === true) this.#takeover.closed();
     else this.#host.released(this.client);

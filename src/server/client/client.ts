@@ -269,7 +269,6 @@ export class Client implements ClientPort, QueueOwner, Requester {
   /** The command at hand has started, and its reply is written when `place` has its turn. */
   place(place: Place | Request): void {
     const { connection, queue } = this;
-    if (connection.isClosed) return;
     if (queue.isEmpty) {
       this.account.startsAt(this.dbIndex);
       if (queue.way !== "alone" && !isLocalPlace(place)) connection.pace.measure(this.lastActiveAtMs);
@@ -417,6 +416,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
 
   takeBack(request: Request): void {
     if (this.isClosed) return;
+    if (!this.queue.isIdle) return this.queue.whenIdle(() => this.takeBack(request));
     this.queue.takeBack(request);
     this.#host.processLater(this.connection);
   }

@@ -10,6 +10,9 @@
 //
 // When a request comes back unexecuted, so do all later ones, and the client has seen no reply to any command behind it. These commands
 // lose their places and start again.
+//
+// Nothing re-enters the queue. While a command is dispatched or a place writes its reply, the queue is busy: no other command starts, no
+// other place writes, and a returned request or the end of the connection takes effect afterwards (`whenIdle`).
 
 import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { assert } from "../../base/assert.ts";
@@ -64,7 +67,8 @@ export class CommandQueue {
   #keptCount = 0;
   /** Requests that have come back, while later ones have not yet. */
   #returned: Set<Request> | null = null;
-  #isAdvancing = false;
+  #activity: "idle" | "dispatch" | "reply" = "idle";
+  readonly #postponed: (() => void)[] = [];
 
   constructor(owner: QueueOwner) {
     this.#owner = owner;
@@ -89,6 +93,27 @@ export class CommandQueue {
     return way !== "alone" && (this.requestCount === 0 || way === this.way);
   }
 
+  get isIdle(): boolean {
+    return this.#activity === "idle";
+  }
+
+  /** Runs `action` now, or as soon as the dispatch or the reply under way has returned. */
+  whenIdle(action: () => void): void {
+    if (this.isIdle) action();
+    else this.#postponed.push(action);
+  }
+
+  /** The queue is busy until `leave`. After a dispatch, the caller also has to `advance` it. */
+  enter(activity: "dispatch" | "reply"): void {
+    assert(this.isIdle, "nothing to re-enter a connection's queue");
+    this.#activity = activity;
+  }
+
+  leave(): void {
+    this.#activity = "idle";
+    while (this.#postponed.length > 0) this.#postponed.shift()!();
+  }
+
   /** A command of `sizeBytes` has started. */
   push(place: Request | Place, sizeBytes: number): void {
     if (this.length === this.#places.length) this.#grow();
@@ -102,7 +127,7 @@ export class CommandQueue {
   /** The reply to `request` has been written to the output. */
   answered(request: Request): void {
     // The place that has written it is removed afterwards.
-    if (this.#isAdvancing) return;
+    if (this.#activity === "reply") return;
     assert(this.front === request, "the requests of a client to be answered in their order");
     this.#shift();
     if (this.length > 0 && !(this.front instanceof Request)) this.advance();
@@ -118,16 +143,15 @@ export class CommandQueue {
 
   /** Writes the replies that are next in order, as far as they are known. */
   advance(): void {
-    if (this.#isAdvancing) return;
-    for (;;) {
+    while (this.#activity !== "reply") {
       const { front } = this;
       this.writesAside = front !== undefined && !(front instanceof Request);
-      if (front === undefined || front instanceof Request || !front.isReady()) return;
+      if (front === undefined || front instanceof Request || !this.isIdle || !front.isReady()) return;
       this.writesAside = false;
-      this.#isAdvancing = true;
+      this.enter("reply");
       front.writeReply();
-      this.#isAdvancing = false;
       this.#shift();
+      this.leave();
       this.#owner.replyWritten();
     }
   }
@@ -137,11 +161,10 @@ export class CommandQueue {
     const returned = (this.#returned ??= new Set()).add(request);
     while (returned.size > 0) {
       assert(this.length > 0, "a returned request to have a place");
-      const at = this.#indexOf(this.length - 1);
-      const place = this.#places[at]!;
+      const place = this.#at(this.length - 1)!;
       if (place instanceof Request && !returned.delete(place)) return;
       assert(place instanceof Request || place.request === null, "no reply behind a returned request");
-      this.#remove(at);
+      this.dropNewest();
       this.unstarted.push(place instanceof Request ? this.#owner.undo(place) : stringsOf(place.args!));
     }
     this.#returned = null;
@@ -150,6 +173,7 @@ export class CommandQueue {
 
   /** Takes away the place of the newest command. */
   dropNewest(): void {
+    assert(this.isIdle, "no command to lose its place during a dispatch or a reply");
     this.#remove(this.#indexOf(this.length - 1));
   }
 
@@ -175,8 +199,6 @@ export class CommandQueue {
   }
 
   #shift(): void {
-    // Writing the reply may have closed the connection.
-    if (this.length === 0) return;
     const at = this.#head;
     this.#head = this.#indexOf(1);
     if (this.#keptCount > 0) this.#keptCount--;

@@ -176,8 +176,8 @@ export class ShardQueues {
     else if (this.#revision !== revision || !this.#send(place)) return false;
     this.client.place(place);
     asker.began(request);
-    if (!this.#isOrdered) this.#deliver();
-    else if (this.client.connection.hasSentAll) this.#advance();
+    if (!this.#isOrdered) return true;
+    if (this.client.connection.hasSentAll && !this.client.isClosed) this.#advance();
     // The commands behind it decide how it is sent.
     else this.#advanceSoon();
     return true;
@@ -409,10 +409,9 @@ export class ShardQueues {
     this.#placeOf.delete(place.sent);
     this.client.replyCame(place.request, encoded.length);
     // The oldest reply is delivered before the buffer is reused, so it needs no copy.
-    place.answer =
-      this.client.queue.front === place && !this.client.inbox.subscriber.isActive
-        ? encoded
-        : lastingCopyOf(encoded);
+    const { inbox, queue } = this.client;
+    const isDeliveredNow = queue.front === place && queue.isIdle && !inbox.subscriber.isActive;
+    place.answer = isDeliveredNow ? encoded : lastingCopyOf(encoded);
     place.isFromHere = this.#queues.get("") === place.sent.requester;
     this.#deliver();
   }

@@ -10,6 +10,7 @@ import type { UnheardAnswers } from "./unheard-answers.ts";
 /** The part of `ProxyOrigin` that it uses. */
 interface Origin {
   unblock(requester: Requester, how: Unblocking, done: () => void): void;
+  openCountOf(requester: Requester): number;
   forget(requester: Requester): void;
 }
 
@@ -22,7 +23,6 @@ export class GoneClient implements Requester {
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
-  pendingProxied = 0;
   readonly #origin: Origin;
   readonly #unheard: Pick<UnheardAnswers, "add">;
 
@@ -47,6 +47,6 @@ export class GoneClient implements Requester {
   }
 
   takeBack(): void {
-    if (this.pendingProxied === 0) this.#origin.forget(this);
+    if (this.#origin.openCountOf(this) === 0) this.#origin.forget(this);
   }
 }

@@ -7,7 +7,6 @@ import { Spares } from "../base/spares.ts";
 import { type NodeId, noNode, type Term } from "../raft/types.ts";
 import { errors } from "../resp/errors.ts";
 import { argsWithTimeout } from "../engine/requests/call-timeout.ts";
-import { proxiedBegan, proxiedEnded } from "../engine/requests/pending-work.ts";
 import { Request, type Requester } from "../engine/requests/request.ts";
 import type { ProxyResponse } from "../peer/proxy-codec.ts";
 import type { Confirmation } from "./confirmation.ts";
@@ -149,7 +148,6 @@ export class OriginClients {
     outstanding.requestId = requestId;
     client.outstanding.push(outstanding);
     this.byRequest.set(requestId, client);
-    proxiedBegan(client.requester);
     return outstanding;
   }
 
@@ -188,10 +186,7 @@ export class OriginClients {
     this.byRequester.delete(client.requester);
     this.byRequester.set(successor, client);
     client.requester = successor;
-    for (const { request } of client.outstanding) {
-      request.requester = successor;
-      proxiedBegan(successor);
-    }
+    for (const { request } of client.outstanding) request.requester = successor;
   }
 
   /** Answers the client's only request with `reply`. The outcome of the request goes to `successor`. */
@@ -201,7 +196,6 @@ export class OriginClients {
     const { args, command, dbIndex, isWrite } = request;
     outstanding[0]!.request = new Request(successor, command, args, dbIndex, isWrite);
     this.handOver(client, successor);
-    proxiedEnded(requester);
     requester.answeredByLeader(request, reply);
   }
 
@@ -257,7 +251,6 @@ export class OriginClients {
     if (oldest.returned) client.returnedCount--;
     if (client.seenCount > 0) client.seenCount--;
     if (oldest.waiterId !== 0) this.#options.waiting.release(oldest.waiterId);
-    proxiedEnded(client.requester);
     return oldest;
   }
 
@@ -280,7 +273,6 @@ export class OriginClients {
         request.args = argsWithTimeout(request, waitsUntilMs - this.#options.clock.monotonicMs());
       this.byRequest.delete(requestId);
       if (waiterId !== 0) this.#options.waiting.release(waiterId);
-      proxiedEnded(client.requester);
       client.requester.takeBack(request);
     }
   }

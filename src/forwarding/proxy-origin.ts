@@ -163,6 +163,11 @@ export class ProxyOrigin {
     return this.#clients.byRequest.size;
   }
 
+  /** How many requests of the requester have been taken, and neither answered nor handed back. */
+  openCountOf(requester: Requester): number {
+    return this.#clients.byRequester.get(requester)?.outstanding.length ?? 0;
+  }
+
   /** Takes a request for `leader`; false when it may not go yet. */
   submit(request: Request, leader: NodeId): boolean {
     const requester = request.requester;

@@ -206,7 +206,6 @@ class ProxiedClient implements Requester, Recipient {
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
-  pendingProxied = 0;
   readonly #options: ProxyTargetOptions;
   readonly #session: TargetSession;
   #waiting: ProxyRequest[] = [];

@@ -42,7 +42,6 @@ export class AdoptedWait implements Requester {
   pendingReads = 0;
   pendingWrites = 1;
   batchNumber = 0;
-  pendingProxied = 0;
   readonly #answered: (encoded: Uint8Array) => void;
   readonly #dropped: (args: readonly string[]) => void;
   #limit: { readonly bytesMax: number; readonly exceeded: () => void } | null = null;

@@ -88,6 +88,10 @@ class Origin {
     this.proxy = new ProxyOrigin({ ...this.#options, reads });
   }
 
+  get openCount(): number {
+    return this.proxy.openCountOf(this.client);
+  }
+
   submit(line: string, to: number = leader): boolean {
     return this.proxy.submit(this.client.request(line), to);
   }
@@ -129,11 +133,11 @@ describe("ProxyOrigin", () => {
       [1, "SET a 1"],
       [1, "GET a"],
     ]);
-    expect(origin.client.pendingProxied).toBe(2);
+    expect(origin.openCount).toBe(2);
     origin.reply(0, "+OK");
     origin.reply(1, "$1\r\n1");
     expect(origin.client.events).toEqual(["SET a 1: +OK", "GET a: $1 1"]);
-    expect([origin.client.pendingProxied, origin.proxy.outstandingCount]).toEqual([0, 0]);
+    expect([origin.openCount, origin.proxy.outstandingCount]).toEqual([0, 0]);
   });
 
   test("hands no gathered read back while a later command of its client is dispatched", () => {
@@ -151,7 +155,7 @@ describe("ProxyOrigin", () => {
     const origin = new Origin();
     origin.linkIsOpen = false;
     expect(origin.submit("GET a")).toBe(false);
-    expect([origin.client.pendingProxied, origin.proxy.failedRequests]).toEqual([0, 1]);
+    expect([origin.openCount, origin.proxy.failedRequests]).toEqual([0, 1]);
   });
 
   test("hands back what came back only when all of it is here, in its order", () => {
@@ -177,17 +181,17 @@ describe("ProxyOrigin", () => {
     const requests = ["GET a", "GET b", "GET c"].map((line) => origin.client.request(line));
     origin.linkIsOpen = false;
     expect(origin.proxy.submitAll(requests, leader)).toBe(false);
-    expect(origin.client.pendingProxied).toBe(0);
+    expect(origin.openCount).toBe(0);
     origin.linkIsOpen = true;
     origin.roomFor = 1;
     expect(origin.proxy.submitAll(requests, leader)).toBe(true);
-    expect([origin.client.pendingProxied, origin.sent.length]).toEqual([3, 1]);
+    expect([origin.openCount, origin.sent.length]).toEqual([3, 1]);
     origin.roomFor = Infinity;
     expect(origin.submit("SET a 1")).toBe(false);
     expect(origin.client.events).toEqual([]);
     origin.reply(0, "$1\r\n1");
     expect(origin.client.events).toEqual(["GET a: $1 1", "GET b taken back", "GET c taken back"]);
-    expect([origin.client.pendingProxied, origin.proxy.outstandingCount]).toEqual([0, 0]);
+    expect([origin.openCount, origin.proxy.outstandingCount]).toEqual([0, 0]);
   });
 
   test("waits for the answer to an older write before it hands back a younger one", () => {
@@ -215,7 +219,7 @@ describe("ProxyOrigin", () => {
       `INCR b: ${unknown}`,
       "GET b taken back",
     ]);
-    expect(origin.client.pendingProxied).toBe(0);
+    expect(origin.openCount).toBe(0);
     // A late answer goes nowhere.
     origin.reply(1, "+OK");
     expect(origin.client.events.length).toBe(5);
@@ -377,7 +381,7 @@ describe("ProxyOrigin with a command whose client looks at this node", () => {
     runsHere(origin, 1, "OK");
     origin.reply(1, "+OK");
     expect(origin.client.events).toEqual([`${line}: +OK`, `${line}: +OK`]);
-    expect([origin.client.pendingProxied, origin.proxy.outstandingCount]).toEqual([0, 0]);
+    expect([origin.openCount, origin.proxy.outstandingCount]).toEqual([0, 0]);
   });
 
   test("keeps a copy of the leader's answer, whose buffer the link uses again", () => {
@@ -412,7 +416,7 @@ describe("ProxyOrigin after the death of a leader", () => {
     expect(origin.submit("GET a", 8)).toBe(false);
     nextTerm(origin);
     expect(origin.client.events).toEqual(["INCR a: +1", "INCR b: +2", "INCR c taken back"]);
-    expect([origin.client.pendingProxied, origin.proxy.outstandingCount]).toEqual([0, 0]);
+    expect([origin.openCount, origin.proxy.outstandingCount]).toEqual([0, 0]);
     expect(origin.submit("INCR c", 8)).toBe(true);
   });
 
@@ -477,7 +481,7 @@ describe("ProxyOrigin after the death of a leader", () => {
     byLeader.notExecuted(0);
     for (const origin of [byLog, byLeader]) {
       expect(origin.client.events).toEqual(["BLPOP k 2 taken back"]);
-      expect([origin.client.pendingProxied, origin.blocked.count]).toEqual([0, 0]);
+      expect([origin.openCount, origin.blocked.count]).toEqual([0, 0]);
     }
   });
 
@@ -495,15 +499,15 @@ describe("ProxyOrigin after the death of a leader", () => {
   });
 });
 
-describe("ProxyOrigin and clients that have gone", () => {
-  /** The entry with the request runs on this node; it waits under the number, 0 if it does not. */
-  const ran = (origin: Origin, waiterId: number, answer = ""): void => {
-    const requestId = origin.sent[0]?.requestId ?? -1;
-    const reply = origin.proxy.outcomes.replyTo(requestId);
-    if (answer !== "") reply.bulk(answer);
-    origin.proxy.outcomes.hasRun(requestId, waiterId);
-  };
+/** The entry with the request runs on this node; it waits under the number, 0 if it does not. */
+function ran(origin: Origin, waiterId: number, answer = ""): void {
+  const requestId = origin.sent[0]?.requestId ?? -1;
+  const reply = origin.proxy.outcomes.replyTo(requestId);
+  if (answer !== "") reply.bulk(answer);
+  origin.proxy.outcomes.hasRun(requestId, waiterId);
+}
 
+describe("ProxyOrigin and clients that have gone", () => {
   test("sees in the log what was taken for one that waited", () => {
     const origin = tracingOriginWith("BLPOP k 5");
     ran(origin, 77);
@@ -568,9 +572,9 @@ describe("ProxyOrigin and clients that have gone", () => {
       if (++answers === 1) expect(origin.submit("INCR b")).toBe(true);
     };
     origin.proxy.outcomes.applied();
-    expect([origin.client.events, origin.client.pendingProxied]).toEqual([[], 1]);
+    expect([origin.client.events, origin.openCount]).toEqual([[], 1]);
     origin.reply(1, ":1");
-    expect([answers, origin.client.pendingProxied]).toEqual([2, 0]);
+    expect([answers, origin.openCount]).toEqual([2, 0]);
   });
 
   test("does not hand an answer to one whose connection has just ended", () => {

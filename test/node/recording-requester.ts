@@ -16,7 +16,6 @@ export class RecordingRequester implements Requester {
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
-  pendingProxied = 0;
   /** `GET a: $1 …` for an answer, `GET a taken back`, in the order of the calls. */
   readonly events: string[] = [];
 

@@ -21,7 +21,6 @@ export class OwnCall implements Requester {
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
-  pendingProxied = 0;
   replied: Replied;
 
   constructor(replied: Replied) {

@@ -1,10 +1,10 @@
-// How many requests of each kind a requester has under way. The order of a client's commands depends on these counts: a read must not
-// overtake a write, and a command that is answered here must not overtake a forwarded one. So only this file changes them.
+// How many reads and writes a requester has under way on this node. The order of a client's commands depends on these counts: a read must
+// not overtake a write, nor a write a read. So only this file changes them.
 
 import type { Requester } from "./request.ts";
 
 /** What is counted, as the requester keeps it. */
-export type PendingCounts = Pick<Requester, "pendingReads" | "pendingWrites" | "pendingProxied">;
+export type PendingCounts = Pick<Requester, "pendingReads" | "pendingWrites">;
 
 /** The requests that this node answers by itself, and has not answered yet. */
 export function pendingHere({ pendingReads, pendingWrites }: PendingCounts): number {
@@ -31,16 +31,6 @@ export function writeEnded(requester: PendingCounts): void {
   requester.pendingWrites--;
 }
 
-/** A request is on its way to the leader. */
-export function proxiedBegan(requester: PendingCounts): void {
-  requester.pendingProxied++;
-}
-
-/** The leader has answered it, or it is taken back. */
-export function proxiedEnded(requester: PendingCounts): void {
-  requester.pendingProxied--;
-}
-
 /** A read that was queued between writes is blocked on a key, and no longer counts as a write. */
 export function becameRead(requester: PendingCounts): void {
   requester.pendingWrites--;
@@ -53,7 +43,7 @@ export function readsBecameWrites(requester: PendingCounts): void {
   requester.pendingReads = 0;
 }
 
-/** All reads of the requester have gone to the leader, where they are counted already. */
+/** All reads of the requester have gone to the leader. */
 export function readsLeft(requester: PendingCounts): void {
   requester.pendingReads = 0;
 }

@@ -56,14 +56,12 @@ export interface Requester {
   hasGone?(): boolean;
   /** How its blocking command is to end instead of waiting again, because of CLIENT UNBLOCK. */
   readonly unblocking?: "timeout" | "error" | null;
-  /** Reads handed to the node and not answered yet. This and the other counts are kept by pending-work.ts. */
+  /** Reads handed to the node and not answered yet. This and the next count are kept by pending-work.ts. */
   pendingReads: number;
   /** Writes, and reads queued behind them, handed to the node and not answered yet. */
   pendingWrites: number;
   /** The number of the last batch that has one of its writes. The node sets it. */
   batchNumber: number;
-  /** Requests handed to the leader through the proxy and not answered yet. */
-  pendingProxied: number;
   /** The answer to `request` has just been written to `reply`. */
   answered(request: Request): void;
   /** `request` waits for a key, as number `waiterId` in the state; `answered` or `takeBack` comes some time. A deferred pop is reported again once it is logged. */

@@ -101,7 +101,7 @@ export class FollowerReads {
     if (this.#isLagging || !isLoaded) return false;
     // The leader holds commands whose slots are about to go.
     if ((keyspace.shard?.outgoingMigrations.size ?? 0) > 0) return false;
-    return requester.pendingProxied === 0 && !this.#returned.has(requester);
+    return this.#member.proxyOrigin.openCountOf(requester) === 0 && !this.#returned.has(requester);
   }
 
   /** Lets the leader have the requester's reads, so that a write need not wait for them; false once they are asked for. */

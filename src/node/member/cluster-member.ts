@@ -477,7 +477,7 @@ export class ClusterMember {
   /** Ends the waiting of a requester's command; `done` is told whether it has waited. */
   unblock(requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void): void {
     const { blocked, proxyOrigin } = this;
-    const isForwarded = requester.pendingProxied > 0;
+    const isForwarded = proxyOrigin.openCountOf(requester) > 0;
     // A node that exits could not requeue an element that the command gets after all.
     if (this.#options.config.get("standalone") && this.raft.leaderId === noNode && !this.isClosing) {
       const waiterId = (isForwarded ? proxyOrigin : blocked).waiterIdOf(requester);

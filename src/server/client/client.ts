@@ -94,7 +94,6 @@ export class Client implements ClientPort, QueueOwner, Requester {
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
-  pendingProxied = 0;
 
   readonly connection: ClientConnection;
 

@@ -14,7 +14,6 @@ export class ShardQueue implements Requester {
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
-  pendingProxied = 0;
   /** A write has been sent through this queue. */
   hasWritten = false;
   /** It is this node's own shard. */

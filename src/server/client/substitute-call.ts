@@ -31,7 +31,6 @@ export class SubstituteCall implements Requester {
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
-  pendingProxied = 0;
   readonly #client: Client;
   readonly #sent: SentCommand;
   readonly #forwarded: Forwarded;

@@ -6,7 +6,7 @@ import { Request } from "../../../src/engine/requests/request.ts";
 import { Fullness } from "../../../src/node/replica/fullness.ts";
 import { Intake } from "../../../src/node/requests/intake.ts";
 
-const newRequester = () => ({ pendingReads: 0, pendingWrites: 0, pendingProxied: 0 });
+const newRequester = () => ({ pendingReads: 0, pendingWrites: 0 });
 
 test("the writes of a pipeline are refused together", () => {
   const fullness = new Fullness({});

@@ -18,7 +18,6 @@ class TestRequester implements Requester {
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
-  pendingProxied = 0;
   readonly answers: Request[] = [];
 
   answered(request: Request): void {

@@ -330,7 +330,7 @@ const followerReads: readonly Mutant[] = [
     edits: [
       {
         file: "node/followers/follower-reads.ts",
-        find: "requester.pendingProxied === 0 && ",
+        find: "this.#member.proxyOrigin.openCountOf(requester) === 0 && ",
         replace: nothing,
       },
     ],

@@ -136,11 +136,6 @@ export class ClientConnection implements WindowedInput {
     return this.#closed;
   }
 
-  /** It is dispatching the client's commands right now. */
-  get isProcessing(): boolean {
-    return this.#processing;
-  }
-
   /** The client's command has begun to wait for a key. */
   blocked(): void {
     this.#timeReplies();

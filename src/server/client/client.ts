@@ -204,7 +204,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
         this.#out.countErrors();
         goOn?.();
         this.#host.flushLater(this.connection);
-        if (!this.connection.isProcessing) this.#host.processLater(this.connection);
+        this.#host.processLater(this.connection);
       },
     };
   }

@@ -33,6 +33,8 @@ export class Inbox implements InboxPort, TrackingClient {
   awaitsReport = false;
   #afterReports: (() => void) | null = null;
   #reportsAwaited = 0;
+  /** How many of those waits are for its own messages to reach the other shards. */
+  relaysAwaited = 0;
   #newestGroup: CommandGroup = "connection";
   readonly #client: Client;
   #held: PushMessage[] = [];
@@ -238,7 +240,18 @@ export class Inbox implements InboxPort, TrackingClient {
     const { context } = this.#client;
     for (const [shardId, index] of report.published)
       if (context.cluster.hasShards && this.#client.followerMode === "standalone" && !this.followsRedirects)
-        this.#awaitOthers((done) => context.cluster.afterRelay(shardId, index, done));
+        this.#awaitRelay(shardId, index);
+  }
+
+  #awaitRelay(shardId: string, index: number): void {
+    this.#awaitOthers((done) => {
+      const isWaiting = this.#client.context.cluster.afterRelay(shardId, index, () => {
+        this.relaysAwaited--;
+        done();
+      });
+      if (isWaiting) this.relaysAwaited++;
+      return isWaiting;
+    });
   }
 
   /** Sends the invalidations for its prefixes now, and not with the rest of the turn's. */

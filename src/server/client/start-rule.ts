@@ -17,7 +17,9 @@ export function mayStart(client: Client, found: FoundCommand | LookupError, isGa
   const { inbox, queue, transaction, wait } = client;
   // An earlier command may block, or changes what the client may do.
   if (wait.isForRequest || queue.isReturning) return false;
-  if (inbox.awaitsReport && !isLocalWith(found, "changesSubscriptions")) return false;
+  // Changes of subscriptions share their wait, but must not pass the client's own messages.
+  if (inbox.awaitsReport && (inbox.relaysAwaited > 0 || !isLocalWith(found, "changesSubscriptions")))
+    return false;
   if (queue.isEmpty) return true;
   // Redis sends a subscriber its own message before the next reply. A gateway gets the messages of a log entry after all of its replies.
   if (isGateway && inbox.mayGetOwnMessage) return false;

@@ -47,11 +47,13 @@ export function userOfPart({ texts }: PreparedPart): string {
 }
 
 /** The scope in which the shard's own keys decide. `salt` tells the random numbers of one shard from those of another. */
-export function scopeOf({ commands }: DataContext, part: StoredPart, atMs: number, salt: string): PartScope {
+export function scopeOf(context: DataContext, part: StoredPart, atMs: number, salt: string): PartScope {
+  const { commands, keyspace, room } = context;
   const round = roundOf(part.id);
   return {
     atMs,
-    caller: part.caller,
+    // A part records that the shard was short of space, but not of which kind.
+    caller: { ...part.caller, noDiskSpace: keyspace.rules.undoesOperations && room.lacksDisk },
     refusalOf: null,
     isOneCommand: false,
     hasPatternKeys: hasPatternKeys(part, foundCalls(commands, part.calls)),

@@ -93,6 +93,11 @@ export class ProxyTarget {
     return this.#sessions.keys().reduce((bytes, { sender }) => bytes + sender.queuedBytes, 0);
   }
 
+  /** As `Link.isFrameArriving`, for any link. O(links). */
+  isFrameArriving(beganMs: number, advancedMs: number): boolean {
+    return this.#sessions.keys().some(({ sender }) => sender.isFrameArriving(beganMs, advancedMs));
+  }
+
   /** As `ProxySender.sayBusy`, on all links that have carried commands. */
   sayBusy(): void {
     for (const { sender } of this.#sessions.keys()) sender.sayBusy();

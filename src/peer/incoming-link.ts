@@ -23,7 +23,15 @@ export interface ProxySession {
   readonly isOfOtherShard: boolean;
   readonly sender: Pick<
     ProxySender,
-    "breakLink" | "drop" | "isFullFor" | "queuedBytes" | "response" | "rules" | "sayBusy" | "wake"
+    | "breakLink"
+    | "drop"
+    | "isFrameArriving"
+    | "isFullFor"
+    | "queuedBytes"
+    | "response"
+    | "rules"
+    | "sayBusy"
+    | "wake"
   >;
 }
 

@@ -54,6 +54,8 @@ export interface LinkMeans {
 export class Link implements ConnectionHandlers {
   /** When a frame that takes several reads or writes last advanced, on the monotonic clock. */
   transferMs = -Infinity;
+  /** When the frame that has arrived only in part began to arrive; Infinity if there is none. */
+  #frameBeganMs = Infinity;
   /** When the other end has last said that it is busy, on the monotonic clock. */
   busyMs = -Infinity;
   /** What a member has said then. */
@@ -245,12 +247,18 @@ export class Link implements ConnectionHandlers {
     this.#send(signs[sign]);
   }
 
+  /** Whether a frame that began to arrive by `beganMs` is still incomplete, and has advanced since `advancedMs`. */
+  isFrameArriving(beganMs: number, advancedMs: number): boolean {
+    return this.#frameBeganMs <= beganMs && this.#lastHeardMs >= advancedMs;
+  }
+
   data(chunk: Uint8Array): void {
     if (!this.#open) return;
     this.noteLife();
     const parser = this.#parser;
     parser.push(chunk);
     for (let frame = parser.next(); frame !== null; frame = parser.next()) {
+      this.#frameBeganMs = Infinity;
       if (this.#trace?.isRead === true) this.#trace.received(frame);
       if (this.#idleness !== null) this.#followIdleness(this.#idleness, frame);
       const error = frame.type === frameType.busy ? this.#heardBusy(frame) : this.#owner.frame(frame);
@@ -258,7 +266,10 @@ export class Link implements ConnectionHandlers {
       if (!this.#open) return;
     }
     if (parser.error !== null) this.close(parser.error);
-    if (parser.collectedBytes > 0) this.wake();
+    if (parser.collectedBytes > 0) {
+      this.#frameBeganMs = Math.min(this.#frameBeganMs, this.#lastHeardMs);
+      this.wake();
+    }
     if (parser.collectedBytes >= transferBytesMin) this.transferMs = this.#lastHeardMs;
     // Even to put it together takes long.
     if (parser.collectedBytes >= largeFrameBytes) this.#heartbeats?.setResting(false);

@@ -112,6 +112,11 @@ export class ProxySender {
     return this.#link.busyMs;
   }
 
+  /** As in `Link`. */
+  isFrameArriving(beganMs: number, advancedMs: number): boolean {
+    return this.#link.isFrameArriving(beganMs, advancedMs);
+  }
+
   /** Whether a large reply to the client has begun to arrive. */
   isReceiving(clientId: number): boolean {
     return this.#receiver?.isReceiving(clientId) === true;

@@ -34,6 +34,8 @@ interface OpenTransaction {
   /** When this node first saw it. */
   readonly seenMs: number;
   renewedMs: number;
+  /** When a renewal was last seen to be possibly behind a frame on a slow line. */
+  delayedMs: number;
 }
 
 export class Resolver {
@@ -73,11 +75,17 @@ export class Resolver {
     const { transactions } = shard;
     const { prepared, decisions } = transactions;
     const ids = [...prepared.keys(), ...decisions.keys()];
-    this.#open = new Map(ids.map((id) => [id, this.#open.get(id) ?? { seenMs: nowMs, renewedMs: nowMs }]));
+    this.#open = new Map(
+      ids.map((id) => [id, this.#open.get(id) ?? { seenMs: nowMs, renewedMs: nowMs, delayedMs: -Infinity }]),
+    );
     const timeoutMs = config.get("election-timeout");
     for (const [id, open] of this.#open) {
       if (transactions.takeRenewal(id)) open.renewedMs = nowMs;
       if (member.disposition !== "serve" || open.renewedMs > nowMs - lostGatewayShare * timeoutMs) continue;
+      // Only a frame that began before the next renewal was due counts, so other clients' traffic cannot keep the locks.
+      if (member.proxyTarget.isFrameArriving(open.renewedMs + timeoutMs / 2, nowMs - timeoutMs / 4))
+        open.delayedMs = nowMs;
+      if (open.delayedMs > nowMs - timeoutMs / 2) continue;
       // Otherwise each blocked command of a gateway that hangs would reserve the key in turn.
       member.proxyTarget.dropSilentGateways();
       const hasLostGateway = member.proxyTarget.gatewayLostMs > nowMs - 2 * timeoutMs;

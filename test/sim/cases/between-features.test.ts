@@ -179,3 +179,29 @@ test("XREADGROUP on several shards checks the group that it reads", () => {
     "-ERR Missing GROUP",
   );
 });
+
+test("UNSUBSCRIBE does not pass the client's own message from another shard", () => {
+  const { world, whole, leader } = worldOf({ shards: 2 });
+  const subscriber = whole.connect(world.addGateway().name);
+  subscriber.send(["HELLO", "3"], () => undefined);
+  subscriber.send(["SUBSCRIBE", "news"], null);
+  whole.run(100);
+  whole.time.after(100, world.cut(leader, world.shards[1].machines));
+  for (const line of ["MULTI", "PUBLISH news first", "INCR {b}n", "EXEC"])
+    subscriber.send(line.split(" "), () => undefined);
+  subscriber.send(["UNSUBSCRIBE", "news"], null);
+  whole.run(1000);
+  expect(subscriber.pushes.slice(1).map(textOf)).toEqual([
+    "[message, news, first]",
+    "[unsubscribe, news, 0]",
+  ]);
+});
+
+test("locks are kept while the COMMIT is on a slow line", () => {
+  const { world, whole, network } = worldOf({ shards: 2 });
+  const gateway = world.addGateway();
+  const client = world.talk(gateway, ...["a", "b"].map((tag) => `SET {${tag}}large ${tag.repeat(20_000)}`));
+  network.character = { ...usualNetwork, pipeBytes: 300 };
+  for (const { name } of whole.machines) network.throttle(gateway.name, name, 0.2);
+  expect(client.ask("BITOP AND {a}both {a}large {b}large")).toEqual(["20000"]);
+});

@@ -7,7 +7,6 @@ import { type Connection, errorOf, type Operation } from "./operation.ts";
 /**
  *   leading     the node leads the only shard
  *   lossy       the network loses packets, or is slow
- *   slow        a line carries only some ten kilobytes a second
  *   server      a node is faulty, or its links are
  *   loss        the process has died or hangs
  *   memory      the process, or a node, is short of memory
@@ -15,8 +14,7 @@ import { type Connection, errorOf, type Operation } from "./operation.ts";
  *   restart     all nodes of a shard restart at once
  *   migration   a slot is changing its owner
  */
-export type CauseKind =
-  "leading" | "lossy" | "slow" | "server" | "loss" | "memory" | "disk" | "restart" | "migration";
+export type CauseKind = "leading" | "lossy" | "server" | "loss" | "memory" | "disk" | "restart" | "migration";
 
 export interface Cause {
   readonly kind: CauseKind;
@@ -102,11 +100,6 @@ export const acceptedDeviations: readonly Row[] = [
     deviation: "error",
     cause: "Two leaders are lost during one read, which may have ended them.",
     holds: ({ error, had }) => givenUpRead.test(error) && had("server"),
-  },
-  {
-    deviation: "error",
-    cause: "The values of a cross-shard transaction need longer than `election-timeout` on a slow line.",
-    holds: ({ error, had }) => outage.test(error) && error.endsWith("did not answer in time") && had("slow"),
   },
   {
     deviation: "error",

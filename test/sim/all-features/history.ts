@@ -160,7 +160,6 @@ class History {
     for (let left = this.#gatewayCount; left > 0; left--)
       this.#world.addGateway({ seeds: pick(random, shards).machines, settings: this.#timeouts });
     const { lossEvery, pipeBytes } = (whole.network.character = this.#swarm.network);
-    if (pipeBytes < slowPipeBytes) this.#causes.begin("slow", "", 0);
     if (pipeBytes < slowPipeBytes || lossEvery > 0) this.#causes.begin("lossy", "", 0);
     for (const machine of whole.machines) machine.diskSpeed = this.#swarm.diskSpeed;
   }

@@ -84,6 +84,9 @@ export class Specification {
     const after = isSame && keyspace.revision !== revision ? dataOf([keyspace]) : null;
     savepoint?.rollBack();
     const publishes = expected.kind !== "nil" && operation.calls.some((args) => args.includes("PUBLISH"));
+    // Within that savepoint, a limit has not stopped the whole operation. It does now, so nothing changes.
+    if (reply.kind === "error" && errorsIn(expected).some((text) => reply.text.endsWith(text)) && !isSame)
+      return isSameReply(operation, this.run(operation, watched), reply) ? null : textOf(expected);
     if (!isSame) return textOf(expected);
     return !publishes && (after === null || Bun.deepEquals(after, dataOf([keyspace]))) ? null : "a change";
   }
@@ -122,6 +125,10 @@ function comparableOne(args: Args | undefined, reply: ReplyValue) {
   const isUnordered = commandOf(args).tips?.includes("nondeterministic_output_order") === true;
   const items = reply.items ?? reply.entries;
   return isUnordered && items !== undefined ? items.map((item) => Bun.inspect(item)).toSorted() : reply;
+}
+
+function errorsIn(reply: ReplyValue): string[] {
+  return reply.items?.flatMap((item) => (item.kind === "error" ? item.text : errorsIn(item))) ?? [];
 }
 
 function callsOfScript(args: Args): Args[] {

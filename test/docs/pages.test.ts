@@ -8,6 +8,7 @@ import { differencesTable } from "../differential/comparison/expected-difference
 import { changesTable } from "../releases/changed-results.ts";
 import { sourceFiles } from "../tidy/source-text.ts";
 import { commandTables, internalCommandList } from "./command-reference.ts";
+import { deviationTable } from "./deviation-table.ts";
 import { errorTables } from "./error-table.ts";
 import { findingTables } from "./finding-table.ts";
 import { pipelineTable } from "./pipeline-table.ts";
@@ -96,6 +97,7 @@ test.each([
   ["docs/reference/upgrades.md", "changes-14", () => changesTable(14)],
   ["docs/reference/raft-commands.md", "internal", internalCommandList],
   ["docs/reference/pipelines.md", "waiting", pipelineTable],
+  ["docs/reference/guarantees.md", "deviations", deviationTable],
   ["docs/reference/info.md", "fields", infoTables],
   ["docs/reference/metrics.md", "metrics", metricTables],
   ["docs/reference/metrics.md", "alerts", alertTable],

@@ -57,12 +57,15 @@ export class CallSource {
   /** Those that its commands often use. */
   readonly keys: readonly string[];
   readonly seesAllKeys: boolean;
+  /** The cluster begins at the previous feature level, which does not undo a script that it stops. */
+  readonly isForUpgrade: boolean;
   readonly #commands;
   readonly #hasShards: boolean;
   #uniqueCount = 0;
   #largeBytesLeft = 0;
 
-  constructor(random: SeededRandom, { hasLargeValues, hasShards }) {
+  constructor(random: SeededRandom, { hasLargeValues, hasShards, isForUpgrade }) {
+    this.isForUpgrade = isForUpgrade;
     const groups = new Set([pick(random, likelyGroups)]);
     for (const group of [...Object.keys(fillers), "generic", "server"])
       if (chance(random, 10)) groups.add(group);
@@ -118,7 +121,7 @@ export class CallSource {
   script(calls: readonly Args[], declaresKeys: boolean, loops: boolean): Args {
     const number = ++this.#uniqueCount;
     // A node refuses a script that it has stopped shortly before.
-    const end = loops ? `local number = ${number} ${endlessLoop}` : "return replies";
+    const end = loops && !this.isForUpgrade ? `local number = ${number} ${endlessLoop}` : "return replies";
     const keys = declaresKeys ? calls.flatMap(keysIn) : [];
     const encoded = calls.flatMap((args) => [String(args.length), ...args]);
     return ["EVAL", `${callsScript} ${end}`, String(keys.length), ...keys, ...encoded, String(number)];

@@ -10,7 +10,7 @@
 import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { type Causes, hasUnknownOutcome, isDeviating } from "./deviations.ts";
-import { Invalidations } from "./invalidations.ts";
+import { checkInvalidations } from "./invalidations.ts";
 import { checkMessages, type Published } from "./messages.ts";
 import {
   brief,
@@ -53,7 +53,6 @@ const shownOperationsMax = 6;
 export class Checker {
   readonly #run: CheckedRun;
   readonly #specification = new Specification();
-  readonly #invalidations = new Invalidations(this.#specification);
   readonly #cursors: Map<Connection, Cursor>;
   /** The state in which each write runs, or its last attempt. */
   readonly #places = new Map<Operation, number>();
@@ -90,11 +89,11 @@ export class Checker {
     }
     for (const cursor of this.#cursors.values()) this.#checkEnd(cursor);
     for (const write of this.#taken) this.#checkTaken(write);
-    this.#invalidations.check(this.#run.endMs);
     const hasShards = keyspaces.length > 1;
     for (const connection of connections) {
       checkMessages(connection, { ...this.#run, hasShards, published: this.#published });
       const { endedMs, hasLeft, name, operations, target } = connection;
+      if (endedMs >= this.#run.endMs) checkInvalidations(connection, this.#specification);
       const fromMs = operations.find(({ reply }) => reply === null)?.sentMs ?? endedMs;
       if (
         !hasLeft &&
@@ -134,7 +133,7 @@ export class Checker {
     if (place !== undefined && this.#run.writes[place].isHeard) return place < this.#state;
     if (hasUnknownOutcome(operation)) return true;
     if (this.#hasEndedBefore(sentMs)) return false;
-    if (this.#fits(cursor, operation)) return (this.#invalidations.placed(operation), true);
+    if (this.#fits(cursor, operation)) return true;
     if ((this.#run.writes[this.#state]?.execution.atMs ?? Infinity) <= answeredMs) return false;
     return this.#fail(cursor, `no state gives this reply, but ${[...cursor.tried].join(" or ")}`);
   }

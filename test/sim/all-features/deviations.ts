@@ -12,9 +12,11 @@ import { type Connection, errorOf, type Operation } from "./operation.ts";
  *   memory      the process, or a node, is short of memory
  *   disk        a node is short of disk space
  *   restart     all nodes of a shard restart at once
- *   migration   a slot is changing its owner
+ *   migration   a slot or a prefix is changing its owner
+ *   old level   the cluster runs at the previous feature level
  */
-export type CauseKind = "leading" | "lossy" | "server" | "loss" | "memory" | "disk" | "restart" | "migration";
+export type CauseKind =
+  "leading" | "lossy" | "server" | "loss" | "memory" | "disk" | "restart" | "migration" | "old level";
 
 export interface Cause {
   readonly kind: CauseKind;
@@ -27,15 +29,18 @@ export interface Cause {
   noticeMs?: number;
 }
 
-/** What a client has seen and the specification does not give. */
-export type Deviation =
-  | "error"
-  | "closed connection"
-  | "failed EXEC"
-  | "lost element"
-  | "message"
-  | "overtaken message"
-  | "message out of place";
+/** What a client has seen and the specification does not give, in the words of guarantees.md. */
+export const deviations = {
+  error: "an error that Redis does not give",
+  "closed connection": "a closed connection",
+  "failed EXEC": "a failed `EXEC` without a change",
+  "lost element": "no element, although its blocked pop has taken one",
+  message: "a message from before its `SUBSCRIBE`, or not one from before its `UNSUBSCRIBE`",
+  "overtaken message": "a message after a later one",
+  "message out of place": "a message before or after its place among the replies",
+} as const;
+
+export type Deviation = keyof typeof deviations;
 
 interface Scene {
   readonly operation: Operation | null;
@@ -93,12 +98,13 @@ export const acceptedDeviations: readonly Row[] = [
   },
   {
     deviation: "closed connection",
-    cause: "A failure outlasts those timeouts, and the outcome of a write is unknown.",
+    cause:
+      "A failure outlasts `leader-wait-timeout` or `proxy-response-timeout`, and the outcome of a write is unknown.",
     holds: ({ had, isPatient }) => !isPatient && had("server"),
   },
   {
     deviation: "error",
-    cause: "Two leaders are lost during one read, which may have ended them.",
+    cause: "Two leaders are lost during one read, which may be what has killed them.",
     holds: ({ error, had }) => givenUpRead.test(error) && had("server"),
   },
   {
@@ -129,8 +135,13 @@ export const acceptedDeviations: readonly Row[] = [
   },
   {
     deviation: "failed EXEC",
-    cause: "A slot has begun to migrate since `WATCH`.",
+    cause: "A slot has begun to migrate, or a pin has changed, since `WATCH`.",
     holds: ({ had }) => had("migration"),
+  },
+  {
+    deviation: "failed EXEC",
+    cause: "A node still runs version 0.19, for which an `XREADGROUP` that finds nothing is a change.",
+    holds: ({ had }) => had("old level"),
   },
   {
     deviation: "message",
@@ -146,7 +157,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "message out of place",
     cause:
-      "The client's messages and replies take different ways: it is not connected to the leader of the only shard.",
+      "The client is not connected to the leader of the only shard, so its messages and replies take different ways.",
     holds: ({ connection, had }) => !had("leading", connection.target) || had("server"),
   },
   {

@@ -1,6 +1,7 @@
 // When the faults of a history with all features strike. Each family is left out of many seeds, and has random numbers of its own.
 
 import { SeededRandom } from "../../../src/base/random.ts";
+import { featureLevel } from "../../../src/base/version.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
 import { ToleratedFaults, toleratedKinds } from "../gateways/tolerated-faults.ts";
@@ -36,6 +37,7 @@ export class Faults {
       const context = this.#draw(`faults of shard ${at + 1}`, 80);
       return context === null ? [] : serverFaultsOf(shard, context);
     });
+    if (this.#context.audience.source.isForUpgrade) upgrade(this.#context, forMs);
     if (idle !== null || powerCut !== null) whole.run(forMs / 4);
     if (idle !== null) idleForLong(idle);
     if (frozen !== null) freeze(frozen, forMs);
@@ -116,6 +118,28 @@ function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
     struck,
     markMessages,
   });
+}
+
+/** The nodes are restarted in turn with the newest version, and their shards then raise the feature level. */
+function upgrade(context: FaultContext, forMs: number): void {
+  const { random, world } = context;
+  const { shards, whole } = world;
+  const endOldLevel = beginCause(context, "old level", [{ name: "" }]);
+  whole.run(random.below(forMs / 2));
+  for (const machine of whole.machines) {
+    recordFault(context, "upgrade", [machine]);
+    const ends = ["server", "loss"].map((kind) => beginCause(context, kind, [machine]));
+    machine.featureLevel = featureLevel;
+    machine.process.terminate();
+    whole.runUntil("it has exited", () => !machine.isRunning, restLimitMs);
+    machine.start();
+    whole.runUntil("it is back", () => isUp(machine), restLimitMs);
+    for (const end of ends) end();
+    whole.run(random.below(forMs / 4));
+  }
+  const isRaised = ({ leader }) => leader?.process.node.keyspace.level === featureLevel;
+  whole.runUntil("the level is raised", () => shards.every(isRaised), restLimitMs);
+  endOldLevel();
 }
 
 /** Only blocked clients and subscribers are there for a long time. */

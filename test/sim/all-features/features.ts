@@ -1,4 +1,5 @@
-// The features that a seed switches on, and that must not change any reply: a tier, a user with rules, a change feed and notifications.
+// The features that a seed switches on, and that must not change any reply: a tier, a user with rules, a change feed, notifications, a
+// search index and a pinned database.
 
 import type { SeededRandom } from "../../../src/base/random.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
@@ -22,7 +23,7 @@ export class Features {
   readonly #setUp: Args[] = [];
 
   /** `seesAllKeys`: the clients use commands that would find or remove the streams of a feed. */
-  constructor(random: SeededRandom, parts: Parts, seesAllKeys: boolean) {
+  constructor(random: SeededRandom, parts: Parts, { hasShards, seesAllKeys }) {
     const draw = (name: string, percent: number): boolean => chance(random, percent) && parts.has(name);
     this.#random = random;
     this.hasTier = draw("tier", 25);
@@ -32,6 +33,8 @@ export class Features {
       this.#setUp.push(["ACL", "SETUSER", "app", "on", ">secret", "%R~*", "%W~*", "&*", "+@all", "-debug"]);
     if (draw("change feed", seesAllKeys ? 0 : 25))
       this.#setUp.push(["CHANGEFEED", "CREATE", feedName, "MAXLEN", "10", ...pick(random, [[], ["VALUES"]])]);
+    if (draw("search index", 20)) this.#setUp.push("FT.CREATE index ON HASH SCHEMA a TEXT b TAG".split(" "));
+    if (draw("pinned database", hasShards ? 20 : 0)) this.#setUp.push(["CLUSTER", "PINDB", "1"]);
   }
 
   /** To be called when the cluster has formed. */

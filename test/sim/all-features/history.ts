@@ -3,6 +3,7 @@
 
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
+import { featureLevel } from "../../../src/base/version.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import { withTinyPages } from "../../support/tiny-pages.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
@@ -71,8 +72,12 @@ class History {
     const shards = pick(random, [1, 1, 1, 2, 2, 3]);
     const hasLargeValues = chance(random, 15) && parts.has("large values");
     if (hasLargeValues) this.#swarm = forLargeValues(this.#swarm);
-    const source = new CallSource(random, { hasShards: shards > 1, hasLargeValues });
-    this.#features = new Features(this.#newRandom(), parts, source.seesAllKeys);
+    const isForUpgrade = chance(random, 12) && parts.has("upgrade");
+    const source = new CallSource(random, { hasShards: shards > 1, hasLargeValues, isForUpgrade });
+    this.#features = new Features(this.#newRandom(), parts, {
+      hasShards: shards > 1,
+      seesAllKeys: source.seesAllKeys,
+    });
     const modes = [{ "follower-mode": "standalone" }, { standalone: "yes" }];
     const settings = {
       ...this.#swarm.settings,
@@ -86,6 +91,7 @@ class History {
     this.#usesNodes = this.#gatewayCount === 0 || chance(random, 40);
     this.#world = new GatewayWorld({ seed, shards, hasWitness, settings, traceLinesMax });
     const { whole } = this.#world;
+    if (isForUpgrade) for (const machine of whole.machines) machine.featureLevel = featureLevel - 1;
     whole.trace.line("", JSON.stringify({ shards, hasWitness, gateways: this.#gatewayCount, ...settings }));
     // It knows no transactions, and the specification judges more.
     whole.network.clientTap = null;

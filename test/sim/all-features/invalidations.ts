@@ -1,47 +1,40 @@
-// A client with CLIENT TRACKING never keeps a stale value: each key that it has read is invalidated if a later write changes that key.
+// A client with CLIENT TRACKING never keeps a stale reply: if a read would have another reply at the end, one of its keys was invalidated.
 
 import { goesThroughLog } from "../../../src/engine/command.ts";
-import { commandOf, describeOperation, errorOf, keysIn, type Operation } from "./operation.ts";
+import {
+  commandOf,
+  type Connection,
+  describeOperation,
+  errorOf,
+  keysIn,
+  type Operation,
+} from "./operation.ts";
 import type { Specification } from "./specification.ts";
 
-interface CachedKey {
-  readonly read: Operation;
-  readonly key: string;
-  /** What the key held when it was read. */
-  readonly content: unknown;
+/** As in Redis, most changes of consumer groups invalidate nothing. */
+const readsOfGroups = ["xinfo", "xpending"];
+
+/** For a connection that has lasted until the end, and a specification in its last state. Throws at the first stale reply. */
+export function checkInvalidations(
+  { invalidations, operations }: Connection,
+  specification: Specification,
+): void {
+  if (invalidations === null) return;
+  for (const [place, read] of operations.entries()) {
+    if (!isCached(read) || specification.differenceTo(read.reply, read, []) === null) continue;
+    const readKeys = keysIn(read.calls[0]);
+    // A client stores the reply when it arrives, so an earlier invalidation does not help.
+    const isInvalidated = invalidations.some(
+      ({ keys, replyCount }) => replyCount > place && (keys?.some((key) => readKeys.includes(key)) ?? true),
+    );
+    if (!isInvalidated) throw new Error(`a stale reply is not invalidated: ${describeOperation(read)}`);
+  }
 }
 
-export class Invalidations {
-  readonly #specification: Specification;
-  readonly #cached: CachedKey[] = [];
-
-  constructor(specification: Specification) {
-    this.#specification = specification;
-  }
-
-  /** The operation has changed nothing, and has its place in the specification's current state. */
-  placed(read: Operation): void {
-    const { calls, connection, dbIndex, kind } = read;
-    if (connection.invalidations === null || kind !== "command" || errorOf(read) !== null) return;
-    const command = commandOf(calls[0]);
-    if (!command.flags.includes("readonly") || goesThroughLog(command)) return;
-    for (const key of keysIn(calls[0]))
-      this.#cached.push({ read, key, content: this.#specification.contentAt(dbIndex, key) });
-  }
-
-  /** To be called in the last state. Throws at the first stale key of a connection that has lasted until `endMs`. */
-  check(endMs: number): void {
-    for (const { content, key, read } of this.#cached) {
-      const { endedMs, invalidations, operations } = read.connection;
-      if (endedMs < endMs || Bun.deepEquals(content, this.#specification.contentAt(read.dbIndex, key)))
-        continue;
-      // A client stores the value when the reply arrives, so an earlier invalidation does not help.
-      const place = operations.indexOf(read);
-      const isInvalidated = invalidations.some(
-        ({ keys, replyCount }) => replyCount > place && (keys === null || keys.includes(key)),
-      );
-      if (!isInvalidated)
-        throw new Error(`${key} has changed, and is not invalidated: ${describeOperation(read)}`);
-    }
-  }
+function isCached(operation: Operation): boolean {
+  const { calls, kind, reply } = operation;
+  if (kind !== "command" || reply === null || errorOf(operation) !== null) return false;
+  const command = commandOf(calls[0]);
+  const isRead = command.flags.includes("readonly") && !goesThroughLog(command);
+  return isRead && keysIn(calls[0]).length > 0 && !readsOfGroups.includes(calls[0][0].toLowerCase());
 }

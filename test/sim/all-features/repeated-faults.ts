@@ -18,8 +18,9 @@ const stallMsMax = 2500;
 
 export const repeatedFaults: readonly Family[] = [
   { name: "migration", percent: 50, applies: ({ world }) => world.shards.length > 1, strike: migrate },
-  { name: "memory taken", percent: 30, strike: takeMemory },
-  { name: "disk space taken", percent: 15, strike: takeDiskSpace },
+  { name: "pins", percent: 20, applies: ({ world }) => world.shards.length > 1, strike: pinPrefix },
+  { name: "memory taken", percent: 30, applies: undoesOperations, strike: takeMemory },
+  { name: "disk space taken", percent: 15, applies: undoesOperations, strike: takeDiskSpace },
   { name: "slow disks", percent: 15, strike: slowDisks },
   { name: "wrong clock", percent: 10, strike: setClock },
   { name: "leadership transfer", percent: 20, strike: transferLeadership },
@@ -39,6 +40,30 @@ function* migrate(context: FaultContext): Steps {
     mover.interfere();
   } while (!mover.isIdle);
   end();
+}
+
+/** Pinning a prefix moves its keys to one shard, and unpinning it moves them back. */
+function* pinPrefix(context: FaultContext): Steps {
+  const { audience, mover, random, world } = context;
+  const prefix = pick(random, audience.source.keys).slice(0, 1);
+  const end = beginCause(context, "migration", [{ name: "" }]);
+  for (const subcommand of ["PINPREFIX", "UNPINPREFIX"]) {
+    const { leader } = world.shards[0];
+    if (leader === undefined) continue;
+    recordFault(context, subcommand.toLowerCase(), [leader], JSON.stringify(prefix));
+    const { process } = leader;
+    const client = world.whole.connect(leader.name);
+    client.send(["CLUSTER", subcommand, prefix], () => client.close());
+    yield () => client.isOver || leader.process !== process;
+    yield aWhile(context);
+  }
+  yield () => mover.isIdle;
+  end();
+}
+
+/** At the previous feature level, a limit leaves half of an operation. */
+function undoesOperations({ audience }: FaultContext): boolean {
+  return !audience.source.isForUpgrade;
 }
 
 /** Another program leaves so little that data, or also requests and replies, are refused. */

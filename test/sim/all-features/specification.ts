@@ -91,12 +91,6 @@ export class Specification {
     return !publishes && (after === null || Bun.deepEquals(after, dataOf([keyspace]))) ? null : "a change";
   }
 
-  /** Undefined for a key that does not exist. */
-  contentAt(dbIndex: number, key: string): unknown {
-    const entry = this.keyspace.db(dbIndex).peek(key, true);
-    return entry && partsOf(entry.value);
-  }
-
   watch({ calls, dbIndex }: Operation): Watched {
     return calls[0]
       .slice(1)

@@ -2,6 +2,7 @@
 // Therefore this is an estimate from replicated sizes, and from what each command says that it may change. Its numbers decide the results of
 // log entries: changing one needs a feature level.
 
+import type { ValueType } from "../../values/value.ts";
 import type { KeyEntry } from "../key-entry.ts";
 import type { KeyStore } from "../table/key-store.ts";
 
@@ -14,6 +15,8 @@ const smallBytesMax = 8 * copiedPageBytes;
 /** From this size on it may consist of objects and pages with spare capacity, whose copies take so many times its size. */
 const objectBytesMin = 512;
 const objectFactor = 1.3125;
+/** Measured copies of these have at most 1.13 and 1.04 times their size. */
+const factorByType: Partial<Record<ValueType, number>> = { hash: 1.125, "rejson-rl": 1.0625 };
 /** A longer string is only held until it changes, which takes so much. */
 const smallTextBytesMax = copiedPageBytes;
 const heldTextBytes = 256;
@@ -199,7 +202,7 @@ export class KeptSizes {
 /** For a small value. */
 function copyBytesOf(entry: KeyEntry, sizeBytes: number): number {
   const mayHaveObjects = sizeBytes > objectBytesMin && entry.type !== "string";
-  return mayHaveObjects ? sizeBytes * objectFactor : sizeBytes - unkeptBytes;
+  return mayHaveObjects ? sizeBytes * (factorByType[entry.type] ?? objectFactor) : sizeBytes - unkeptBytes;
 }
 
 function sizeOf(entry: KeyEntry): number {

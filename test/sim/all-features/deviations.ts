@@ -64,7 +64,7 @@ const outOfMemory = /^(EXECABORT .*)?OOM /;
 const outOfSpace = /^(EXECABORT .*)?MISCONF /;
 const outage = /^(EXECABORT .*)?(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN) /;
 const givenUpRead = /^ERR Two leaders were lost/;
-const stoppedScript = /^(EXECABORT .*)?ERR Script stopped after \d+ steps/;
+const stoppedScript = /^(EXECABORT .*)?ERR (Script stopped after \d+ steps|This script was stopped at)/;
 
 export const acceptedDeviations: readonly Row[] = [
   {

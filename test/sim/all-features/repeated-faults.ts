@@ -101,7 +101,10 @@ function* slowDisks(context: FaultContext): Steps {
     machine.diskSpeed = { ...diskSpeed, syncMsMin: 0.9 * syncMs, backgroundMsMax: syncMs, loopMsMax: syncMs };
   yield aWhile(context);
   for (const machine of machines) machine.diskSpeed = diskSpeed;
-  yield () => machines.every(({ diskBusyUntilMs }) => diskBusyUntilMs <= context.world.whole.time.nowMs);
+  yield Math.max(
+    0,
+    ...machines.map(({ diskBusyUntilMs }) => diskBusyUntilMs - context.world.whole.time.nowMs),
+  );
   end();
 }
 

@@ -2,6 +2,7 @@
 // `bun run sim -- --mutants` plants each and says by which seed it was found; mutants.test.ts keeps the edits fitting.
 
 import { archive } from "./archive.ts";
+import { betweenFeatures } from "./between-features.ts";
 import { counters } from "./counters.ts";
 import { crossShard } from "./cross-shard.ts";
 import { feeds } from "./feeds.ts";
@@ -573,6 +574,7 @@ export const mutants: readonly Mutant[] = [
   ...crossShard,
   ...feeds,
   ...gateways,
+  ...betweenFeatures,
   ...pinsAndSearch,
   ...tiers,
   ...witnesses,

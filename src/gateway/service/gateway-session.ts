@@ -230,9 +230,9 @@ export class GatewaySession implements TargetSession {
     if (!this.#mayTrack) this.#track(false, tracking.answer);
   }
 
-  #flush(): void {
+  #flush(tellsIndex: boolean = false): void {
     this.#environment.views.update(this.#environment.member);
-    this.pump(false);
+    this.pump(tellsIndex);
   }
 
   #receive(items: FrameItems<ProxyRequestItem>): void {
@@ -408,8 +408,8 @@ export class GatewaySession implements TargetSession {
   /** The leader writes the counts to the log, as a node does for its own subscribers. */
   #subscribe([all, kinds, ...words]: readonly string[], answer: (isCounted: boolean) => void): void {
     const { clock, member, node } = this.#environment;
-    // The messages of earlier entries are not for the new subscribers.
-    this.#flush();
+    // The messages of earlier entries are not for the new subscribers, also if the gateway resumes them on another node.
+    this.#flush(true);
     const { keyspace } = member.replica.stateMachine;
     const changes = this.#subscriptions.update(
       words,

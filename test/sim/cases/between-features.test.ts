@@ -205,3 +205,15 @@ test("locks are kept while the COMMIT is on a slow line", () => {
   for (const { name } of whole.machines) network.throttle(gateway.name, name, 0.2);
   expect(client.ask("BITOP AND {a}both {a}large {b}large")).toEqual(["20000"]);
 });
+
+test("a gateway that resumes its messages gives a new subscriber no older one", () => {
+  const { world, whole, leader } = worldOf({ settings: { "periodic-interval": "200" } });
+  const subscriber = world.talk(world.addGateway(), "HELLO 3");
+  world.talk(leader, "PUBLISH news old");
+  subscriber.subscribe("news");
+  leader.kill();
+  whole.run(2000);
+  subscriber.ask("PUBLISH news new");
+  whole.run(100);
+  expect(subscriber.takePushes()).toEqual(["[message, news, new]"]);
+});

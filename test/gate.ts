@@ -20,6 +20,7 @@ import { testFiles } from "./test-files.ts";
 /** The simulated tests include a few histories, and CI runs more of each kind: proofs.ts. */
 const seeds = seedFlags({
   cluster: 24,
+  allFeatures: 30,
   machines: 20,
   witnesses: 10,
   replacements: 4,

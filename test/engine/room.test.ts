@@ -137,8 +137,7 @@ test.each([5000, 240_000, 2_000_000])(
 
 test("nodes that are not full can pop more than they have left", () => {
   const replica = new Replica();
-  const job = "x".repeat(megabyte);
-  replica.one(null, ["RPUSH", "jobs", ...Array.from({ length: 90 }, () => job)]);
+  replica.one(null, ["RPUSH", "jobs", ...Array.from({ length: 90 }, () => "x".repeat(megabyte))]);
   const given = { ...free(80), dataBytes: 50 * megabyte, baseBytes: replica.keyspace.dataBytes };
   for (const count of [50, 20, 20]) replica.entry(given, ...Array.from({ length: count }, () => "LPOP jobs"));
   expect(replica.one(null, "LLEN jobs")).toBe("(integer) 0");

@@ -137,8 +137,8 @@ function upgrade(context: FaultContext, forMs: number): void {
     for (const end of ends) end();
     whole.run(random.below(forMs / 4));
   }
-  const isRaised = ({ leader }) => leader?.process.node.keyspace.level === featureLevel;
-  whole.runUntil("the level is raised", () => shards.every(isRaised), restLimitMs);
+  const isRaised = () => shards.every(({ leader }) => leader?.process.node.keyspace.level === featureLevel);
+  whole.runUntil("the level is raised", isRaised, restLimitMs);
   endOldLevel();
 }
 

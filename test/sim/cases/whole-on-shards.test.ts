@@ -124,13 +124,14 @@ test("a script stays if it leaves a full shard no larger, although the removed v
   ).toEqual(["OK", "OK", outOfMemory, outOfMemory, "498", "OK"]);
 });
 
+const replace = (bytes) =>
+  `EVAL "redis.call('lpop', KEYS[1]) return redis.call('set', KEYS[3], redis.call('getrange', KEYS[2], 1, ${bytes}))" 3 {a}jobs {a}text {b}k`;
+
 test("a full shard gets no large value back, even if it has become smaller", () => {
   const site = siteWithJobs();
   const { talk } = site;
   talk.ask(`SET {a}text ${"x".repeat(8 * megabyte)}`, `SETRANGE {b}k ${7 * megabyte} x`);
   fillSecondShard(site);
-  const replace = (bytes) =>
-    `EVAL "redis.call('lpop', KEYS[1]) return redis.call('set', KEYS[3], redis.call('getrange', KEYS[2], 1, ${bytes}))" 3 {a}jobs {a}text {b}k`;
   expect(talk.ask(replace(6 * megabyte), "LLEN {a}jobs", replace(400_000), "STRLEN {b}k")).toEqual([
     `-${errors.outOfMemory}`,
     "500",

@@ -133,7 +133,7 @@ export class Execution implements DataContext {
     );
     this.lostKeys = new LostKeys(keyspace, commands, (key) => this.#blocked.lost(key));
     this.db = keyspace.db(0);
-    this.feedWriter = new FeedWriter(keyspace, commands, (args) => this.#performForFeed(args), this.room);
+    this.feedWriter = new FeedWriter(keyspace, commands, (args) => this.#performForFeed(args));
     this.effects.consumers.push(this.feedWriter);
   }
 

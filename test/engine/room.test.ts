@@ -160,21 +160,6 @@ test("a feed on other keys does not multiply a result", () => {
   expect(replica.one(free(12), "ZUNIONSTORE result 1 z")).toBe("(integer) 30000");
 });
 
-test("a feed stops growing when the first reserve is used up, and pops go on", () => {
-  const replica = new Replica();
-  const name = "q".repeat(500);
-  replica.one(null, ["RPUSH", name, ...Array.from({ length: 3000 }, () => "job")]);
-  replica.one(null, "CHANGEFEED CREATE feed VALUES");
-  const growthOf = (given) => {
-    const { dataBytes } = replica.keyspace;
-    for (let left = 1000; left > 0; left--) expect(replica.one(given, `LPOP ${name}`)).toBe('"job"');
-    return replica.keyspace.dataBytes - dataBytes;
-  };
-  expect(growthOf(full(0.5))).toBeGreaterThan(500_000);
-  expect(Math.abs(growthOf(full(1.5)))).toBeLessThan(20_000);
-  expect(growthOf(full(0))).toBeGreaterThan(500_000);
-});
-
 const count = 100_000;
 const spread = "string.format('%060d', at * 997 % 100000 + 1)";
 const large = [

@@ -1,7 +1,6 @@
 // Appends to the streams of change feeds what keyspace/feeds/feeds.ts has recorded, after each innermost command and each round of
 // expiry or eviction. It runs the ordinary stream commands, so blocked readers, notifications, effects and slot migrations treat
-// the streams as any others. No limit refuses these commands: a change that was applied is always appended. Instead, the oldest entries
-// go when memory is short.
+// the streams as any others. No limit refuses these commands: a change that was applied is always appended.
 
 import { keySlot } from "../../base/key-slot.ts";
 import { rulesAt } from "../../base/level-rules.ts";
@@ -29,11 +28,6 @@ const movedAdvice =
 /** Runs a command in database 0 without any check, and drops its reply. */
 export type OwnCommandRunner = (args: readonly string[]) => void;
 
-/** The part of the running operation's room that a writer uses. */
-interface FeedRoom {
-  readonly isReserveUsed: boolean;
-}
-
 /** One for each execution. */
 export class FeedWriter implements EffectConsumer {
   readonly ignoresSteps = true;
@@ -41,7 +35,6 @@ export class FeedWriter implements EffectConsumer {
   readonly #feeds: Feeds;
   readonly #commands: CommandTable;
   readonly #run: OwnCommandRunner;
-  readonly #room: FeedRoom;
   readonly #results: KeyResults;
   /** Since the last append. */
   #effects: Effect[] = [];
@@ -49,8 +42,7 @@ export class FeedWriter implements EffectConsumer {
   readonly #replaced = new Map<string, StreamValue>();
   #isAppending = false;
 
-  constructor(keyspace: Keyspace, commands: CommandTable, run: OwnCommandRunner, room: FeedRoom) {
-    this.#room = room;
+  constructor(keyspace: Keyspace, commands: CommandTable, run: OwnCommandRunner) {
     this.#keyspace = keyspace;
     this.#feeds = keyspace.feeds;
     this.#commands = commands;
@@ -108,9 +100,7 @@ export class FeedWriter implements EffectConsumer {
       const entries = keyEntries(feeds.named.splice(0), this.#effects, this.#commands, results);
       if (feeds.emptied.length > 0)
         entries.push(databaseEntry(this.#keyspace, feeds.emptied.splice(0), command));
-      // Without a command, the room may be that of an earlier entry.
-      const mayGrow = command === null || !this.#keyspace.rules.undoesOperations || !this.#room.isReserveUsed;
-      for (const feed of feeds.all) this.#append(feed, entries, mayGrow);
+      for (const feed of feeds.all) this.#append(feed, entries);
     }
     if (this.#effects.length > 0) this.#effects = [];
     this.#isAppending = false;
@@ -193,7 +183,7 @@ export class FeedWriter implements EffectConsumer {
     this.#replaced.clear();
   }
 
-  #append(feed: Feed, entries: readonly FeedEntry[], mayGrow: boolean): void {
+  #append(feed: Feed, entries: readonly FeedEntry[]): void {
     const matching = entries.filter(({ key }) => key === null || matchesKey(feed, key));
     const key = matching.length === 0 ? null : settleStream(this.#keyspace, feed);
     if (key === null) return;
@@ -201,12 +191,7 @@ export class FeedWriter implements EffectConsumer {
     const head = isExact ? ["XADD", key, "MAXLEN", String(feed.lengthMax)] : ["XADD", key];
     for (const entry of matching) {
       const fields = feed.hasValues ? [...entry.fields, ...effectFields(entry)] : entry.fields;
-      const before = mayGrow ? undefined : streamAt(this.#keyspace, key);
-      const [entryBytes, nodeCount] = [before?.entryBytes ?? 0, before?.nodeCount ?? Infinity];
       this.#run([...head, ...this.#numbered(feed, key, fields)]);
-      // Only whole nodes free memory, so each new node takes the place of old ones.
-      if (before !== undefined && streamAt(this.#keyspace, key)!.nodeCount > nodeCount)
-        this.#trimWhile(key, (stream) => stream.entryBytes > entryBytes);
       if (!isExact) this.#trimToLength(key, feed.lengthMax);
       if (this.#keyspace.limits.memoryBytes > 0) this.#trimToMemoryShare(key);
     }
@@ -253,12 +238,8 @@ export class FeedWriter implements EffectConsumer {
   }
 
   #trimToMemoryShare(key: string): void {
-    this.#trimWhile(key, (stream) => exceedsShare(this.#keyspace, stream));
-  }
-
-  #trimWhile(key: string, isTooLarge: (stream: StreamValue) => boolean): void {
     const stream = streamAt(this.#keyspace, key);
-    while (stream !== undefined && stream.nodeCount > 1 && isTooLarge(stream)) {
+    while (stream !== undefined && stream.nodeCount > 1 && exceedsShare(this.#keyspace, stream)) {
       const oldestCount = Math.max(1, stream.nodes().next().value?.size ?? 0);
       if (oldestCount >= stream.size) return;
       this.#run(["XTRIM", key, "MAXLEN", String(stream.size - oldestCount)]);

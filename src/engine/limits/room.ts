@@ -150,11 +150,6 @@ export class Room implements OperationRoom {
     return this.#entry.allowance?.lacksDisk === true;
   }
 
-  /** Earlier operations have used up the free memory for data, and the first reserve. */
-  get isReserveUsed(): boolean {
-    return this.isOn && this.dataBytesWith(0) < 0;
-  }
-
   get isNearlyUsedUp(): boolean {
     return this.isOn && this.#entry.dataBytes - this.#earlierBytes - this.#takenBytes < megabyte;
   }

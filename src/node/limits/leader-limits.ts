@@ -5,6 +5,7 @@ import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import type { Limits } from "../../keyspace/limits.ts";
 import { hasEvictableKeys, isOutOfMemory, usedMemory } from "../../keyspace/memory-limit.ts";
 import { Eviction, type EvictionOptions } from "./eviction.ts";
+import { FeedCaps, type FeedCapsOptions } from "./feed-caps.ts";
 import { LeaderOptions, limitOptions, seriesOptions, streamOptions } from "./leader-options.ts";
 import type { ClusterMemberOptions } from "../member/member-options.ts";
 import type { Request } from "../../engine/requests/request.ts";
@@ -14,6 +15,7 @@ import { EntryAllowance } from "../space/entry-allowance.ts";
 import { diskOf, GrowthLimit, type GrowthLimitOptions, memoryOf } from "../space/growth-limit.ts";
 
 export type LeaderLimitsOptions = EvictionOptions &
+  FeedCapsOptions &
   GrowthLimitOptions &
   Pick<ClusterMemberOptions, "commands">;
 
@@ -26,6 +28,7 @@ export class LeaderLimits {
   readonly allowance: EntryAllowance;
   readonly eviction: Eviction;
   readonly #options: LeaderLimitsOptions;
+  readonly #feedCaps: FeedCaps;
   readonly #limits: LeaderOptions<Limits>;
   readonly #groups: readonly Pick<LeaderOptions<unknown>, "replicate">[];
   /** Whether the last log line reported full memory, and when the next line is allowed. */
@@ -40,6 +43,7 @@ export class LeaderLimits {
     this.memoryGrowth = new GrowthLimit(options, memoryOf(options));
     this.allowance = new EntryAllowance(options.member, this.diskGrowth);
     this.eviction = new Eviction(options);
+    this.#feedCaps = new FeedCaps(options, this.allowance);
     this.#limits = new LeaderOptions(limitOptions, options);
     this.#groups = [
       new LeaderOptions(streamOptions, options),
@@ -71,6 +75,7 @@ export class LeaderLimits {
     const { memory, replica, space } = this.#options.member;
     this.diskGrowth.tick();
     this.memoryGrowth.tick();
+    this.#feedCaps.tick();
     const batchBytes = Math.max(this.diskGrowth.growthBytes / 4, space.marginBytes / 16);
     replica.limitBatches(Math.min(batchBytes, space.unappliedBytesMax));
     // While growth is refused, the scripts that still run may add data too.

@@ -140,6 +140,29 @@ test("a full shard gets no large value back, even if it has become smaller", () 
   ]);
 });
 
+test.each(["expiry", "cross-shard pops"])("the feed of a full shard stops growing under %s", (cause) => {
+  const site = siteWithJobs();
+  const { talk, whole, world } = site;
+  const name = `{b}${"q".repeat(2000)}`;
+  const count = 200;
+  talk.ask(`RPUSH ${name} ${"job ".repeat(2 * count)}`, "CHANGEFEED CREATE feed MATCH {b}q*");
+  talk.ask(...Array.from({ length: count }, () => `LPOP ${name}`));
+  if (cause === "expiry") talk.ask(...Array.from({ length: count }, (_, at) => `SET ${name}${at} 1 EX 5`));
+  fillSecondShard(site);
+  const { leader } = world.shards[1];
+  const { keyspace, member } = leader.process.node;
+  leave(leader, member.memory.keptBytes / 2);
+  whole.run(500);
+  const { cursor } = keyspace.feeds.get("feed");
+  const lengthOf = () => Number(talk.ask(`XLEN ${cursor.key}`)[0]);
+  const [length, sequence] = [lengthOf(), cursor.sequence];
+  if (cause === "expiry") whole.run(6000);
+  else for (let left = count; left > 0; left--) talk.ask("MULTI", "LPOP {a}jobs", `LPOP ${name}`, "EXEC");
+  whole.run(100);
+  expect(cursor.sequence - sequence).toBeGreaterThanOrEqual(count);
+  expect(lengthOf()).toBeWithin(0.9 * length, length + 10);
+});
+
 /** It runs on the second shard, which has the larger value. */
 const popAnd = (calls) =>
   `EVAL "redis.call('lpop', KEYS[1]) redis.call('strlen', KEYS[2]) ${calls} return 1" 5 {b}jobs {b}text {a}text {a}k {b}k`;

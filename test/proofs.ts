@@ -79,6 +79,8 @@ const plantedBugs = [
   "segment-deleted-early",
   "script-half-applied",
   "loss-forgets-answered-writes",
+  "stopped-script-stays",
+  "invalidation-lost",
   "gateway-resends-unasked",
   "gateway-skips-messages",
   "gateway-serves-revoked-user",

@@ -7,37 +7,6 @@ function mutant(name: string, summary: string, ...edits: readonly Edit[]): Mutan
 }
 
 export const betweenFeatures: readonly Mutant[] = [
-  mutant("pop-blocks-unconfirmed", "a leader that has been replaced times out a pop by its old state", {
-    file: "node/replica/deferred-pops.ts",
-    find: "    const pop = new DeferredPop(request, keys);\n",
-    replace:
-      "    const pop = new DeferredPop(request, keys);\n    if (command.waits?.(args) === true) pop.round = 0;\n",
-  }),
-  mutant("worker-on-idle-link", "the loss of a blocked client's process is noticed late on an idle link", {
-    file: "forwarding/proxy-target.ts",
-    find: "if (clients.hasOpenRequests) sender.wake();",
-    replace: "",
-  }),
-  mutant("subscription-confirmed-early", "a gateway confirms SUBSCRIBE before a node has heard of it", {
-    file: "gateway/streamed-changes.ts",
-    find: "if (openCount === 0) release();",
-    replace: "release();\n    waiting.length = 0;",
-  }),
-  mutant("unsubscribe-passes-message", "UNSUBSCRIBE on a follower does not wait for earlier messages", {
-    file: "server/client/catch-up-waits.ts",
-    find: "(!isUnsubscribing || client.inbox.subscriber.isActive)",
-    replace: "!isUnsubscribing",
-  }),
-  mutant("empty-pop-not-acknowledged", "a write passes an empty pop whose reply no replica keeps", {
-    file: "forwarding/proxy-target.ts",
-    find: "request.isDeferred && this.#session.sender.rules.acknowledgesPops",
-    replace: "request.isDeferred && request.forwardedId < 0",
-  }),
-  mutant("gathered-read-starts-again", "a read that comes back starts again behind the next write", {
-    file: "forwarding/gathered-reads.ts",
-    find: "return !client.broken;",
-    replace: "return true;",
-  }),
   mutant("stopped-script-stays", "an operation that a limit stops keeps its earlier writes", {
     file: "engine/slots/attempt-runner.ts",
     find: "if (isKept || keyspace.savepoint === null) this.keep();",

@@ -499,7 +499,11 @@ export class Execution implements DataContext {
     if (this.#isRead) return perform(this, command, args);
     const { allowance, attempts, dbIndex } = this;
     const place = this.#isOfScript ? "script" : this.part !== null || this.#isSeparate ? "part" : "other";
-    const refusal = command.flags.includes("denyoom") ? allowance.refusalOf(args, place) : null;
+    const refusal = command.flags.includes("denyoom")
+      ? allowance.refusalOf(args, place)
+      : this.feedWriter.isOn && place === "other" && command.flags.includes("write")
+        ? this.room.refusalOfFeeds()
+        : null;
     if (refusal !== null) return attempts.refuseCall(refusal);
     this.#running.begin(command, args);
     perform(this, command, args);

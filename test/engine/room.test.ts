@@ -160,6 +160,20 @@ test("a feed on other keys does not multiply a result", () => {
   expect(replica.one(free(12), "ZUNIONSTORE result 1 z")).toBe("(integer) 30000");
 });
 
+test("on full nodes, the pops in flight add only a megabyte to the feeds", () => {
+  const replica = new Replica();
+  const name = "q".repeat(5000);
+  replica.one(null, ["RPUSH", name, ...Array.from({ length: 1000 }, () => "job")]);
+  replica.one(null, "CHANGEFEED CREATE feed");
+  const given = { ...full(1), baseBytes: replica.keyspace.dataBytes };
+  const replies = replica.entry(given, ...Array.from({ length: 500 }, () => `LPOP ${name}`));
+  const poppedCount = replies.indexOf(oom);
+  expect(poppedCount).toBeWithin(150, 200);
+  expect(replica.one(given, `LPOP ${name}`)).toBe(oom);
+  expect(replica.one(null, `LLEN ${name}`)).toBe(`(integer) ${1000 - poppedCount}`);
+  expect(replica.one(full(3), `LPOP ${name}`)).toBe('"job"');
+});
+
 const count = 100_000;
 const spread = "string.format('%060d', at * 997 % 100000 + 1)";
 const large = [

@@ -2,6 +2,7 @@
 // expiry or eviction. It runs the ordinary stream commands, so blocked readers, notifications, effects and slot migrations treat
 // the streams as any others. No limit refuses these commands: a change that was applied is always appended.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import { keySlot } from "../../base/key-slot.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import { droppedEvent, type Feed, joinedEvent, matchesKey, movedEvent } from "../../keyspace/feeds/feed.ts";
@@ -21,6 +22,9 @@ import { currentKeyOf, settleStream, streamAt } from "./streams.ts";
 
 /** Longer streams lose a whole node at a time: to trim within a node doubles the time of an append. Changing it needs a feature level. */
 const exactLengthMax = 10_000;
+
+/** The arrays and texts that are made for one entry, beside its fields. */
+const garbageBytesPerEntry = 2048;
 
 const movedAdvice =
   "The slot of this stream migrates. Run CHANGEFEED LIST, and read all streams that it names.";
@@ -192,6 +196,7 @@ export class FeedWriter implements EffectConsumer {
     for (const entry of matching) {
       const fields = feed.hasValues ? [...entry.fields, ...effectFields(entry)] : entry.fields;
       this.#run([...head, ...this.#numbered(feed, key, fields)]);
+      recordGarbage(fields.reduce((bytes, { length }) => bytes + 2 * length, garbageBytesPerEntry));
       if (!isExact) this.#trimToLength(key, feed.lengthMax);
       if (this.#keyspace.limits.memoryBytes > 0) this.#trimToMemoryShare(key);
     }

@@ -168,6 +168,19 @@ export class Room implements OperationRoom {
     return place === "part" || this.#keeps(bytes) ? null : this.#entry.shortage;
   }
 
+  /**
+   * To be called before any other write while there are change feeds. Its entries in them are not known yet, so it is refused if the
+   * writes in flight have already added more than is free for data. The leader bounds their total (node/limits/feed-caps.ts).
+   */
+  refusalOfFeeds(): string | null {
+    const { allowance } = this.#entry;
+    const keyspace = this.#keyspace;
+    if (allowance === null || !this.isLimited || keyspace.savepoint !== null) return null;
+    const grownBytes = (keyspace.dataBytes - allowance.baseBytes) * memoryFactor;
+    const freeBytes = allowance.dataBytes - allowance.reserveBytes;
+    return grownBytes > Math.max(freeBytes, workBytesMin) ? this.#entry.shortage : null;
+  }
+
   mayGrow(bytes: number): boolean {
     const takenBytes = this.#earlierBytes + this.#netBytes + (this.#grownBytes + bytes) * memoryFactor;
     return !this.isOn || takenBytes <= this.#entry.dataBytesWith(2);

@@ -23,7 +23,7 @@ import type { ClientOutput } from "./client-output.ts";
 import { outageMsMin } from "./client-wait.ts";
 import type { CommandQueue } from "./command-queue.ts";
 import { InputHold } from "./input-hold.ts";
-import type { WindowedInput } from "./input-window.ts";
+import { type WindowedInput, requestOverheadBytes } from "./input-window.ts";
 import { Pace } from "./pace.ts";
 import type { ClientSocket } from "./peer-connection.ts";
 import { ReplyTimer } from "./reply-timer.ts";
@@ -309,7 +309,9 @@ export class ClientConnection implements WindowedInput {
   }
 
   get sentBytes(): number {
-    return this.client.wait.isForOthers ? 0 : this.#queue.sizeBytes;
+    return this.client.wait.isForOthers
+      ? 0
+      : this.#queue.sizeBytes + this.#queue.length * requestOverheadBytes;
   }
 
   dropRequest(neededBytes: number, leftBytes: number): void {

@@ -45,6 +45,8 @@ export const freeInputBytes = 64 * 1024;
  * 2.0 to 2.3 were measured there.
  */
 export const requestCopies = { node: 4, gateway: 2.5 } as const;
+/** Each request in flight counts with so much more, for the objects that stand for it here and on the leader. */
+export const requestOverheadBytes = 384;
 /** At 20 ms for a write, that is 400 MB a second. */
 const sentBytesMax = 8 * 1024 * 1024;
 const claimMs = 1000;

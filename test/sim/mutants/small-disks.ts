@@ -12,6 +12,12 @@ export const smallDisks: readonly Mutant[] = [
         find: "if (this.#growthBytes === Infinity) return true;",
         replace: "if (this.#growthBytes >= 0) return true;",
       },
+      // The allowance would refuse most of them when they are applied.
+      {
+        file: "node/space/entry-allowance.ts",
+        find: "if (this.#diskGrowth.isReached) this.#limitDisk();",
+        replace: "",
+      },
     ],
   },
   {

@@ -66,7 +66,8 @@ export class Tiering {
     const { config, keyspace } = this.#options;
     const { counters, tier } = keyspace();
     if (tier === null) return null;
-    const { failure, liveBytes, sizeBytes } = filesOf(tier).segments;
+    const { failure, segments } = filesOf(tier);
+    const { liveBytes, sizeBytes } = segments;
     const { bytes, count } = tier.cold;
     return {
       ...this.directory.counters,
@@ -178,7 +179,7 @@ export class Tiering {
 
   #reportFailure(tier: Tier): void {
     const { logger } = this.#options;
-    const { failure } = filesOf(tier).segments;
+    const { failure } = filesOf(tier);
     if (this.#isFailing === (failure !== null)) return;
     this.#isFailing = failure !== null;
     if (failure === null) logger.notice("The tier takes values again");

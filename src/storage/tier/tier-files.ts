@@ -2,7 +2,7 @@
 // number. A small value that is stored whole is a page too.
 
 import { bufferOf } from "../../base/byte-strings.ts";
-import { type DiskError, failureOf } from "../disk/disk.ts";
+import { DiskError, failureOf } from "../disk/disk.ts";
 import { Compaction } from "./compaction.ts";
 import { Fetches, type FetchState, type FetchWait } from "./fetches.ts";
 import { checksumOf, fillFrame, frameHeadBytes } from "./frames.ts";
@@ -54,6 +54,12 @@ export class TierFiles {
 
   get canAppend(): boolean {
     return this.segments.failure === null && this.directory.options.lacksSpace?.() !== true;
+  }
+
+  /** Why it cannot append; null while it can. Space that is kept for the log counts as lacking. */
+  get failure(): DiskError | null {
+    if (this.canAppend) return null;
+    return this.segments.failure ?? new DiskError("write", this.directory.options.path, "ENOSPC");
   }
 
   get corrupt(): ReadonlySet<number> {

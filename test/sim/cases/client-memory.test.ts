@@ -88,3 +88,19 @@ test("a gateway takes a request of a third of its memory, and refuses one of hal
   const pipeline = [6, 4].map((megabytes) => ["SET", "large", "v".repeat(megabytes * megabyte)]);
   expect(askAll(world.whole, "g1", [pipeline])).toEqual([[needsMemory, "OK"]]);
 });
+
+test("long pipelines of small requests wait, because their objects count too", () => {
+  const world = new GatewayWorld({ machines: 1, isWatched: false, settings: { standalone: "yes" } }).form();
+  const gateway = world.addGateway();
+  const clients = Array.from({ length: 20 }, () => world.whole.connect(gateway.name));
+  const { proxy } = gateway.serving.gateway;
+  let mostCount = 0;
+  for (const client of clients)
+    for (let left = 4000; left > 0; left--) client.send(["INCR", "n"], () => undefined);
+  world.whole.runUntil("all is answered", () => {
+    mostCount = Math.max(mostCount, proxy.counts.outstandingCount);
+    return clients.every(({ openCount }) => openCount === 0);
+  });
+  expect(mostCount).toBeWithin(10_000, 25_000);
+  expect(world.talk(gateway).ask("GET n")).toEqual(["80000"]);
+});

@@ -501,9 +501,7 @@ export class Execution implements DataContext {
     const place = this.#isOfScript ? "script" : this.part !== null || this.#isSeparate ? "part" : "other";
     const refusal = command.flags.includes("denyoom")
       ? allowance.refusalOf(args, place)
-      : this.feedWriter.isOn && place === "other" && command.flags.includes("write")
-        ? this.room.refusalOfFeeds()
-        : null;
+      : this.room.refusalOfFeeds(command, place);
     if (refusal !== null) return attempts.refuseCall(refusal);
     this.#running.begin(command, args);
     perform(this, command, args);

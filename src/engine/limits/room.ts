@@ -169,13 +169,14 @@ export class Room implements OperationRoom {
   }
 
   /**
-   * To be called before any other write while there are change feeds. Its entries in them are not known yet, so it is refused if the
+   * To be called before any other command. The entries of a write in change feeds are not known yet, so it is refused if the
    * writes in flight have already added more than is free for data. The leader bounds their total (node/limits/feed-caps.ts).
    */
-  refusalOfFeeds(): string | null {
+  refusalOfFeeds({ flags }: DataCommand, place: CallPlace): string | null {
     const { allowance } = this.#entry;
     const keyspace = this.#keyspace;
-    if (allowance === null || !this.isLimited || keyspace.savepoint !== null) return null;
+    if (allowance === null || keyspace.feeds.all.length === 0 || !this.isLimited) return null;
+    if (place !== "other" || keyspace.savepoint !== null || !flags.includes("write")) return null;
     const grownBytes = (keyspace.dataBytes - allowance.baseBytes) * memoryFactor;
     const freeBytes = allowance.dataBytes - allowance.reserveBytes;
     return grownBytes > Math.max(freeBytes, workBytesMin) ? this.#entry.shortage : null;

@@ -107,8 +107,9 @@ export function placeOfStreams(args: readonly string[]): number {
 
 /** The name of the group; of several, the last one counts. Undefined if the call has none, which is an error. */
 export function groupNameOf(args: readonly string[]): string | undefined {
-  const at = placeOf("group", args);
-  return at < 0 ? undefined : (groupNameOf(args.toSpliced(at, 3)) ?? args[at + 1]);
+  let name: string | undefined;
+  for (let at = placeOf("group", args); at >= 0; at = placeOf("group", args, at + 3)) name = args[at + 1];
+  return name;
 }
 
 /** An invalid CLAIM stays, so that the call is still refused. */
@@ -118,8 +119,12 @@ export function withoutClaim(args: readonly string[]): readonly string[] {
   return isValid ? withoutClaim(args.toSpliced(at, 2)) : args;
 }
 
-function placeOf(word: "block" | "claim" | "group" | "streams", args: readonly string[]): number {
-  for (let at = 1; at < args.length; at++) {
+function placeOf(
+  word: "block" | "claim" | "group" | "streams",
+  args: readonly string[],
+  from: number = 1,
+): number {
+  for (let at = from; at < args.length; at++) {
     const option = args[at]?.toLowerCase();
     if (option === word) return at;
     if (option === "streams") return -1;

@@ -1,4 +1,4 @@
-// An append to a change feed is never refused, and neither are the pops, deletions and expiries that cause one. So once a full cluster has used
+// An append to a change feed is never refused, and pops, deletions and expiries continue on a full cluster. So once it has used
 // up its first reserve, the leader trims each feed's stream to the size that it had then. One trim is in flight for each stream.
 
 import { streamAt } from "../../engine/feeds/streams.ts";

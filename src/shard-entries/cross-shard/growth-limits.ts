@@ -14,8 +14,8 @@ import type { GrowthLimit, Prepared } from "./messages.ts";
 import { travelBytesMax } from "./travelling-values.ts";
 
 /**
- * The growth is small, because many transactions may be prepared at once, and each is told of the same reserve. A node takes a request with
- * the changed keys however little memory it has.
+ * The growth limit is small, because concurrent prepared transactions share one reserve. The size limit is below that of the requests which
+ * a node drops when it is short of memory.
  */
 export const fullShardLimit: GrowthLimit = { growthBytesMax: 64 * 1024, changedBytesMax: 512 * 1024 };
 const changedCopies = 8;

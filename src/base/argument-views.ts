@@ -81,7 +81,7 @@ export class ArgumentViews {
   release(): void {
     assert(this.#userCount > 0, "views that are released once for each user");
     if (--this.#userCount > 0) return;
-    while (this.#buffers !== null && this.#buffers.length > 0) this.#buffers.pop()!.release();
+    this.#releaseBuffers();
     if (!this.#isReused) return;
     this.clear();
     spareViews[this.#ranges.length]!.put(this);
@@ -124,6 +124,24 @@ export class ArgumentViews {
     if (buffers.length > 0 && buffers[buffers.length - 1] === buffer) return;
     buffer.hold();
     buffers.push(buffer);
+  }
+
+  /** The size of the buffers that are kept. */
+  get keptBytes(): number {
+    return this.#buffers?.reduce((bytes, buffer) => bytes + buffer.length, 0) ?? 0;
+  }
+
+  /** Turns the `count` arguments that have been set into strings, and releases the buffers. */
+  detach(count: number): void {
+    for (let at = 0; at < count; at++) {
+      this.setText(at, stringOf(at, this.#all[at]!));
+      this.#ranges[at]!.clear();
+    }
+    this.#releaseBuffers();
+  }
+
+  #releaseBuffers(): void {
+    while (this.#buffers !== null && this.#buffers.length > 0) this.#buffers.pop()!.release();
   }
 
   /** Sets all `count` arguments from `offset` on, each a 32-bit length and its bytes, as the log and the proxy encode them. Returns their end. */

@@ -21,6 +21,10 @@ export class SharedBytes {
     this.#bytes = bytes;
   }
 
+  get length(): number {
+    return this.#bytes.length;
+  }
+
   hold(): void {
     this.#userCount++;
   }

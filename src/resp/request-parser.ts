@@ -7,6 +7,7 @@
 //
 // An argument stays where it is, as a range of its chunk. One that the end of a chunk cuts is gathered into a string, or into a buffer
 // of its own if it is long. That begins with the next chunk, so a connection that is not read any further holds one chunk, and no copy.
+// But an incomplete command that is only a small part of its chunk is copied at once, so that the chunk can be freed.
 //
 // Limits and texts were compared with redis-server 7.0.15, see test/integration/clients/protocol-errors.oracle.test.ts. Where
 // Redis' verdict depends on how its reads happened to be cut, ours is that of bytes arriving one by one.
@@ -39,6 +40,9 @@ const plainDigitsMax = 9;
 
 /** A cut argument of at least this length stays bytes: the keyspace would copy it from a string again. */
 const gatheredBytesMin = 4096;
+
+/** An incomplete command holds chunks of at most so many times its own size. */
+const heldFactorMax = 2;
 
 /** What an argument takes beside its bytes, for each copy of a command. */
 const argumentOverheadBytes = 24;
@@ -152,7 +156,7 @@ export class RequestParser {
       if (this.#kind === "none" && !this.#begin()) return null;
       if (this.#kind === "count" && !this.#readCount()) return null;
       const args = this.#kind === "inline" ? this.#readInline() : this.#readArguments();
-      if (args === null) return null;
+      if (args === null) return this.#leaveLargerChunks();
       this.#kind = "none";
       this.#completeAt = this.#input.readBytes;
       if (this.#argsTotal > 0) return args;
@@ -263,7 +267,8 @@ export class RequestParser {
 
   /** Reads an argument that the end of a chunk cuts; false when it has not all arrived. */
   #gatherArgument(views: ArgumentViews): boolean {
-    if (this.#shared !== null && this.#input.isAtLastChunk) return false;
+    const isMostOfChunk = this.#input.end <= heldFactorMax * this.bufferedBytes;
+    if (this.#shared !== null && this.#input.isAtLastChunk && isMostOfChunk) return false;
     const length = this.#bulkBytes;
     if (length < gatheredBytesMin || length > wholeBytesMax) {
       const text = this.#input.readString(length, 2);
@@ -278,6 +283,13 @@ export class RequestParser {
     views.keep(shared);
     shared.release();
     return true;
+  }
+
+  #leaveLargerChunks(): null {
+    const views = this.#views;
+    if (views !== null && views.keptBytes > heldFactorMax * this.bufferedBytes)
+      views.detach(this.#argsFilled);
+    return null;
   }
 
   #left(chunk: Buffer): void {

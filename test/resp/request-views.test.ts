@@ -78,3 +78,17 @@ test("views that are held outlive the release by their first user", () => {
   first.release();
   expect(() => first.release()).toThrow("released once for each user");
 });
+
+test("an incomplete command does not hold a much larger chunk", () => {
+  const last = ["SET", "key", "v".repeat(100)];
+  const bytes = encodeRequests([["SET", "large", "v".repeat(50_000)], last]);
+  for (let missing = 1; missing < 125; missing++) {
+    const [first, second] = cut(bytes, () => bytes.length - missing);
+    const parser = new RequestParser({ maxBulkBytes: 200_000 }, true);
+    parser.push(first);
+    parser.next().release();
+    expect([parser.next(), first.length]).toEqual([null, 0]);
+    parser.push(second);
+    expect(parser.next().all.map(asString)).toEqual(last);
+  }
+});

@@ -80,7 +80,7 @@ export class LeaderLimits {
     replica.limitBatches(Math.min(batchBytes, space.unappliedBytesMax));
     // While growth is refused, the scripts that still run may add data too.
     const pipelinedBytes = Math.max(this.memoryGrowth.growthBytes, memory.marginBytes / 4) / 4;
-    replica.limitPipelines(pipelinedBytes / memory.amplification);
+    replica.pipelineLimit.set(pipelinedBytes, memory.amplification);
   }
 
   /** The error reply to a write that must not enter the log; null for others. */

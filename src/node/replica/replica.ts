@@ -12,7 +12,6 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import type { Config } from "../../config/config.ts";
-import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { AppendEntries, InstallSnapshot } from "../../raft/types.ts";
 import { levelOf, type Message, type Ready, type Term } from "../../raft/types.ts";
@@ -34,6 +33,7 @@ import { LeaderRoutine } from "./leader-routine.ts";
 import type { LogRoom } from "./log-room.ts";
 import { LogSync } from "./log-sync.ts";
 import { LogTime } from "./log-time.ts";
+import { PipelineLimit } from "../requests/pipeline-limit.ts";
 import { ProposalQueue } from "../requests/proposal-queue.ts";
 import { Proposer } from "./proposer.ts";
 import { Reads } from "./reads.ts";
@@ -96,7 +96,7 @@ export class Replica {
   #deferred: { readonly message: AppendEntries; readonly records: Uint8Array } | null = null;
   /** Entries that wait for disk space. The leader would send them again only after a timeout. */
   #waiting: { readonly message: AppendEntries; readonly records: Uint8Array } | null = null;
-  #pipelinedBytesMax = Infinity;
+  readonly pipelineLimit: PipelineLimit;
   #stopped = false;
 
   constructor(options: ReplicaOptions) {
@@ -138,6 +138,7 @@ export class Replica {
     const { roundWatch, time } = this;
     this.reads = new Reads({ ...options, intake: this.#intake, roundWatch, time, wake, fetched });
     const queues = { intake: this.#intake, proposals: new ProposalQueue(), reads: this.reads };
+    this.pipelineLimit = new PipelineLimit(this.#intake, queues.proposals, () => this.pendingBytes);
     const parts = { ...queues, fullness: this.#fullness, time, wake };
     this.pops = new DeferredPops({ ...options, ...parts });
     this.#proposer = new Proposer({
@@ -207,11 +208,6 @@ export class Replica {
     this.#intake.batchBytesLimit = bytes;
   }
 
-  /** While `pendingBytes` exceed `bytes`, a write that may add data waits for the earlier writes of its requester. */
-  limitPipelines(bytes: number): void {
-    this.#pipelinedBytesMax = bytes;
-  }
-
   /** Takes up work: the only voter of a cluster leads at once, and a founder's first entries are on disk on return. */
   begin(): void {
     this.raft.tick(this.#clock.monotonicMs());
@@ -246,21 +242,16 @@ export class Replica {
 
   /**
    * Takes a write, on a leader that can serve. False when an older read of the same requester is still under way: the
-   * write must not overtake it, so try again once that is answered. The same holds for its older writes under `limitPipelines`.
+   * write must not overtake it, so try again once that is answered. The same holds for its older writes under `pipelineLimit`.
    */
   submitWrite(request: Request): boolean {
-    if (this.#pipelinedBytesMax < Infinity && this.#exceedsPipeline(request)) return false;
+    if (this.pipelineLimit.holds(request)) return false;
     const { refusesWrites } = this.#fullness;
     if (this.pops.take(request)) this.groupCommit.hasReturned(request.requester);
     else if (!(refusesWrites ? this.#fullness.refuse(request) : this.#intake.addWrite(request))) return false;
     else if (!refusesWrites) this.groupCommit.gathered(request.requester);
     this.#schedule();
     return true;
-  }
-
-  #exceedsPipeline(request: Request): boolean {
-    if (request.requester.pendingWrites === 0 || this.pendingBytes <= this.#pipelinedBytesMax) return false;
-    return request.command.runsOthers === true || needsMemory(request);
   }
 
   /** As `Intake.sequenceOf`. */

@@ -67,6 +67,11 @@ export class Intake {
     return this.#fullBytes + this.#builder.sizeBytes;
   }
 
+  /** Of all batches, with the reads that have their places between writes. */
+  get writeCount(): number {
+    return this.#full.reduce((count, { requests }) => count + requests.length, this.#batch.length);
+  }
+
   get batchCount(): number {
     return this.#full.length + Number(this.#batch.length > 0);
   }

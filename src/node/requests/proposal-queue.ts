@@ -24,6 +24,8 @@ export class Proposal {
 
 /** Oldest first; all operations O(1) amortised unless they visit all. */
 export class ProposalQueue {
+  /** Of all proposals. */
+  requestCount = 0;
   readonly #proposals: Proposal[] = [];
   #head = 0;
 
@@ -37,6 +39,7 @@ export class ProposalQueue {
 
   push(proposal: Proposal): void {
     this.#proposals.push(proposal);
+    this.requestCount += proposal.requests.length;
   }
 
   /** Takes out the oldest proposal if it was refused. */
@@ -93,12 +96,12 @@ export class ProposalQueue {
   takeAll(): Proposal[] {
     const all = this.#proposals.slice(this.#head);
     this.#proposals.length = 0;
-    this.#head = 0;
+    this.#head = this.requestCount = 0;
     return all;
   }
 
   #advance(): void {
-    this.#head++;
+    this.requestCount -= this.#proposals[this.#head++]!.requests.length;
     if (this.#head === this.#proposals.length) {
       this.#proposals.length = 0;
       this.#head = 0;

@@ -46,6 +46,7 @@ export const portable: Platform = {
   multiplexingApi: process.platform === "linux" ? "epoll" : "kqueue",
   setTcpOption: nothing,
   hasHungUp: no,
+  unreadBytes: unknown,
   idleBeforeEnd: unknown,
   isAbandoned: no,
   sendDatagram: no,

@@ -38,6 +38,7 @@ import { blockingFiguresOf, figuresOf } from "./client/client-figures.ts";
 import { ClientMemory } from "./client/client-memory.ts";
 import type { ClientHost, Dispatcher } from "./client/client-host.ts";
 import { LeastDelay } from "./client/pace.ts";
+import { Backlog } from "./client/backlog.ts";
 import { InputWindow, requestCopies } from "./client/input-window.ts";
 import type { MemoryBudget } from "../base/memory-budget.ts";
 import { ReusedContext } from "./client/local-context.ts";
@@ -86,6 +87,7 @@ export class Server implements ServerPort, ClientHost {
   readonly messaging: Messaging;
   readonly innerCalls: InnerCallLog;
   readonly inputWindow: InputWindow;
+  readonly backlog: Backlog;
   readonly leastDelay: LeastDelay = new LeastDelay({ monotonicMs: () => this.clock.monotonicMs() });
   readonly #options: ServerOptions;
   readonly #turn: Turn<ClientConnection>;
@@ -140,6 +142,7 @@ export class Server implements ServerPort, ClientHost {
       options.memoryBudget,
       requestCopies[this.isGateway ? "gateway" : "node"],
     );
+    this.backlog = new Backlog(options.clock, options.memoryBudget);
     this.#clientMemory = new ClientMemory({
       ...options,
       statistics: this.statistics,
@@ -526,6 +529,7 @@ export class Server implements ServerPort, ClientHost {
     const client = new Client(this.#nextClientId++, socket, this, refusal);
     if (client.connection.isGuest) this.#acceptor.guestCount++;
     this.#clients.set(client.id, client);
+    client.connection.backlogChanged();
     this.logger.verbose(`Accepted ${client.address}`);
     return client;
   }

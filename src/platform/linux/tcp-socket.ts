@@ -63,3 +63,15 @@ export function setTcpOption(fd: number, option: TcpOption, wanted: number): voi
   value[0] = wanted;
   library.setsockopt(fd, tcpProtocol, options[option], value, value.byteLength);
 }
+
+/** FIONREAD. */
+const countUnread = 0x541b;
+
+const openCounter = lazily(() => systemFunctions({ ioctl: { args: ["i32", "u64", "ptr"], returns: "i32" } }));
+
+/** Null when the system does not say. */
+export function unreadBytes(fd: number): number | null {
+  const library = fd < 0 ? null : openCounter();
+  if (library === null || typeof library === "string") return null;
+  return library.ioctl(fd, countUnread, value) === 0 ? value[0]! : null;
+}

@@ -8,7 +8,7 @@
 //   later     a local command answers when something has happened elsewhere
 //   fairness  so many commands a turn, and so many under way (pace.ts); the rest comes later
 //   output    the client does not read its replies: its further commands wait
-//   window    all clients together have too much in flight (input-window.ts)
+//   window    all clients together have too much in flight (input-window.ts, backlog.ts)
 // While input is held up and more than a little of it has piled up, the socket is paused, so that TCP slows the sender. The socket of
 // a blocked client is never paused: the node would not notice a disconnect, and would pop the next element for a client that has gone.
 
@@ -18,12 +18,13 @@ import { platform } from "../../platform/platform.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { droppedCommand, RequestParser } from "../../resp/request-parser.ts";
 import { isForGuests } from "./admission.ts";
+import { BacklogPart, type BacklogSource } from "./backlog.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
 import { outageMsMin } from "./client-wait.ts";
 import type { CommandQueue } from "./command-queue.ts";
 import { InputHold } from "./input-hold.ts";
-import { type WindowedInput, requestOverheadBytes } from "./input-window.ts";
+import { freeInputBytes, type WindowedInput } from "./input-window.ts";
 import { Pace } from "./pace.ts";
 import type { ClientSocket } from "./peer-connection.ts";
 import { ReplyTimer } from "./reply-timer.ts";
@@ -46,7 +47,7 @@ export interface ClientConnectionOptions {
 }
 
 /** The input and output of one client. */
-export class ClientConnection implements WindowedInput {
+export class ClientConnection implements WindowedInput, BacklogSource {
   readonly client: Client;
   readonly pace: Pace;
   /** Set by the server while the connection is on one of its lists. */
@@ -60,11 +61,13 @@ export class ClientConnection implements WindowedInput {
   readonly #parser: RequestParser;
   readonly #out: ClientOutput;
   readonly #hold: InputHold;
+  readonly #backlog: BacklogPart;
   readonly #refusal: string | null;
   readonly #queue: CommandQueue;
   /** Null on a node. */
   readonly #timer: ReplyTimer | null;
   #resumedAtMs = -Infinity;
+  #hasWindow = true;
   #processing = false;
   /** Input is left that could not be used yet. */
   #inputWaits = false;
@@ -95,6 +98,7 @@ export class ClientConnection implements WindowedInput {
     this.#out = out;
     this.#refusal = refusal;
     this.#parser = new RequestParser(host.requestLimits, client.access.isLoggedIn);
+    this.#backlog = new BacklogPart(host.backlog, this);
     this.#hold = new InputHold(socket);
     this.#timer = host.isGateway ? new ReplyTimer(host.clock, host.statistics.replyTimes) : null;
     out.unavailable = () => {
@@ -182,6 +186,7 @@ export class ClientConnection implements WindowedInput {
     this.client.wait.isDelayed = false;
     const { length } = chunk;
     this.#parser.push(chunk);
+    this.#backlog.received(length);
     this.#timer?.received(this.client.lastActiveAtMs, this.receivedBytes);
     this.resume();
     this.#host.memoryBudget.record(2 * length);
@@ -243,7 +248,7 @@ export class ClientConnection implements WindowedInput {
       if (this.#closing || this.#closed || this.client.wait.isForLater || this.#takeover !== null)
         return false;
       if ((this.#awaitsOutput = this.#out.isFull)) return false;
-      if (!queue.isEmpty && (this.#out.keepsTooMuch || !this.pace.allowsMore(queue))) return false;
+      if (!queue.isEmpty && !this.#allowsMore()) return false;
       const args = queue.unstarted.pop() ?? this.#parse();
       if (args === null) return this.#parser.error === null && this.#out.mode !== "skip";
       if (this.#refusal !== null && !this.#admitsGuest(stringsOf(args), this.#refusal)) return false;
@@ -259,6 +264,11 @@ export class ClientConnection implements WindowedInput {
     }
     this.#host.processLater(this);
     return false;
+  }
+
+  #allowsMore(): boolean {
+    const queue = this.#queue;
+    return !this.#out.keepsTooMuch && this.pace.allowsMore(queue) && this.#backlog.allowsMore(queue.length);
   }
 
   #dispatch(args: GivenArguments): boolean {
@@ -292,11 +302,20 @@ export class ClientConnection implements WindowedInput {
   }
 
   #updateHold(): void {
-    const isOpen = this.#host.inputWindow.update(this);
-    if (this.#isSocketGone) return;
+    this.#hasWindow = this.#host.inputWindow.update(this);
+    const { isForOthers } = this.client.wait;
+    const isDraining = this.#inputWaits && !this.#awaitsOutput && !isForOthers && !this.#closing;
+    const bytes = (isDraining ? this.#parser.bufferedBytes : 0) + Math.min(this.sentBytes, freeInputBytes);
+    this.#backlog.update(isForOthers ? 0 : this.#queue.length, bytes);
+    this.backlogChanged();
+  }
+
+  backlogChanged(): void {
+    if (this.#isSocketGone || this.#closed) return;
     const mayPause = !this.client.wait.isForOthers;
     const wasPaused = this.#hold.isPaused;
-    this.#hold.update(this.#inputWaits && mayPause, this.#parser.bufferedBytes, !isOpen && mayPause);
+    const lacksWindow = !this.#hasWindow || !this.#backlog.mayRead;
+    this.#hold.update(this.#inputWaits && mayPause, this.#parser.bufferedBytes, lacksWindow && mayPause);
     if (wasPaused && !this.#hold.isPaused) this.#resumedAtMs = this.#host.clock.monotonicMs();
   }
 
@@ -309,9 +328,7 @@ export class ClientConnection implements WindowedInput {
   }
 
   get sentBytes(): number {
-    return this.client.wait.isForOthers
-      ? 0
-      : this.#queue.sizeBytes + this.#queue.length * requestOverheadBytes;
+    return this.client.wait.isForOthers ? 0 : this.#queue.sizeBytes;
   }
 
   dropRequest(neededBytes: number, leftBytes: number): void {
@@ -510,6 +527,7 @@ export class ClientConnection implements WindowedInput {
   #forget(): void {
     this.#outageTimer?.cancel();
     this.#host.inputWindow.forget(this);
+    this.#backlog.end();
     this.#queue.close();
     if (this.#takeover?.isDone === true) this.#takeover.closed();
     else this.#host.released(this.client);
@@ -522,6 +540,8 @@ export class ClientConnection implements WindowedInput {
   /** All replies have left: from here on the connection belongs to another part of the node. */
   #completeTakeover(takeover: Takeover): void {
     this.#host.inputWindow.forget(this);
+    this.#backlog.end();
+    this.#hold.update(false, 0, false);
     this.#host.released(this.client);
     if (takeover.complete(this.#socket)) return;
     this.#closed = true;

@@ -10,6 +10,7 @@ import type { BufferLimits } from "../../config/option.ts";
 import type { ConnectionHandlers } from "../../peer/connection.ts";
 import type { RequestLimits } from "../../resp/request-parser.ts";
 import type { AccessControl } from "./access-control.ts";
+import type { Backlog } from "./backlog.ts";
 import type { ClientConnection } from "./client-connection.ts";
 import type { Client } from "./client.ts";
 import type { InputWindow } from "./input-window.ts";
@@ -46,6 +47,7 @@ export interface ClientHost {
   readonly outputLimits: () => BufferLimits;
   readonly queryBufferBytesMax: () => number;
   readonly inputWindow: InputWindow;
+  readonly backlog: Backlog;
   readonly leastDelay: LeastDelay;
   readonly memoryBudget: MemoryBudget;
   /** The context of local commands, filled for this client. */

@@ -32,8 +32,9 @@ interface Claim {
   readonly heldBytes: number;
   /** No large request is still arriving. */
   readonly isComplete: boolean;
-  /** When it was granted, or the connection last had a reply. */
+  /** When it was granted, or the connection last had a reply or another `renewalBytes` of its request. */
   readonly sinceMs: number;
+  readonly arrivedBytes: number;
 }
 
 type WindowClock = Pick<Clock, "after" | "endOfTurn" | "monotonicMs">;
@@ -45,11 +46,10 @@ export const freeInputBytes = 64 * 1024;
  * 2.0 to 2.3 were measured there.
  */
 export const requestCopies = { node: 4, gateway: 2.5 } as const;
-/** Each request in flight counts with so much more, for the objects that stand for it here and on the leader. */
-export const requestOverheadBytes = 384;
 /** At 20 ms for a write, that is 400 MB a second. */
 const sentBytesMax = 8 * 1024 * 1024;
 const claimMs = 1000;
+const renewalBytes = 1024 * 1024;
 /** A larger claim is not granted by an old measurement. An idle gateway may have none at all. */
 const measuredBytesMin = 8 * 1024 * 1024;
 /** With less than so many margins left, claims of complete requests end only when none has been answered for so long. */
@@ -99,9 +99,10 @@ export class InputWindow {
     const bytes = (expectedBytes + wholeBytes) * this.copies;
     const isKept = old !== undefined && bytes <= old.bytes && this.#memory.spareBytes >= 0;
     const isGranted = isKept || this.#grants(input, bytes - arrivedBytes, old?.bytes ?? 0);
-    const sinceMs = isKept && sentBytes >= old.sentBytes ? old.sinceMs : this.#clock.monotonicMs();
+    const sinceMs = isKept && !hasAdvanced(old, input) ? old.sinceMs : this.#clock.monotonicMs();
     const isComplete = expectedBytes < freeInputBytes;
-    this.#record(input, { bytes: isGranted ? bytes : 0, sentBytes, heldBytes, isComplete, sinceMs });
+    const claim = { bytes: isGranted ? bytes : 0, sentBytes, arrivedBytes, heldBytes, isComplete, sinceMs };
+    this.#record(input, claim);
     if (!isGranted) this.#wait(input);
     return isGranted;
   }
@@ -158,10 +159,11 @@ export class InputWindow {
   #endOldClaims(): void {
     const nowMs = this.#clock.monotonicMs();
     const { marginBytes, spareBytes } = this.#memory;
-    const keepsComplete =
-      spareBytes < tight.margins * marginBytes && nowMs - this.#answeredMs < tight.silenceMs;
+    const isTight = spareBytes < tight.margins * marginBytes;
     for (const claim of this.#claims.values()) {
-      if (nowMs - claim.sinceMs < claimMs || (keepsComplete && claim.isComplete)) continue;
+      const silentMs = nowMs - Math.max(claim.sinceMs, this.#answeredMs);
+      if (nowMs - claim.sinceMs < claimMs || (isTight && claim.isComplete && silentMs < tight.silenceMs))
+        continue;
       this.#claimedBytes -= claim.bytes;
       this.#sentBytes -= claim.sentBytes;
       claim.bytes = claim.sentBytes = 0;
@@ -185,4 +187,9 @@ export class InputWindow {
     for (const input of waiting) input.windowOpened();
     this.#isOpening = false;
   }
+}
+
+function hasAdvanced(old: Claim, { arrivedBytes, sentBytes }: WindowedInput): boolean {
+  if (sentBytes < old.sentBytes) return true;
+  return Math.floor(arrivedBytes / renewalBytes) !== Math.floor(old.arrivedBytes / renewalBytes);
 }

@@ -119,3 +119,18 @@ if (canLimitMemory())
     expect(await Promise.all(range(80, popThree))).toEqual(range(80, () => 3));
     expect(killed()).toEqual([]);
   });
+
+if (canLimitMemory())
+  long(scenario)("a gateway of 100 MB serves long pipelines on 500 connections at once", async (place) => {
+    const { gateway, killed } = await smallCluster(place, {
+      megabytes: 1024,
+      machineCount: 1,
+      gatewayMegabytes: 100,
+    });
+    const clients = await Promise.all(range(500, () => gateway.connect()));
+    const askEach = (commands) => Promise.all(clients.map((client) => client.askAll(commands)));
+    const counts = await askEach(range(1000, () => ["INCR", "n".repeat(100)]));
+    expect(new Set(counts.flat()).size).toBe(500_000);
+    const replies = await askEach(range(10, () => ["SET", "k", "v".repeat(30_000)]));
+    expect([new Set(replies.flat()), killed()]).toEqual([new Set(["OK"]), []]);
+  });

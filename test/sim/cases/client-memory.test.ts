@@ -89,18 +89,48 @@ test("a gateway takes a request of a third of its memory, and refuses one of hal
   expect(askAll(world.whole, "g1", [pipeline])).toEqual([[needsMemory, "OK"]]);
 });
 
-test("long pipelines of small requests wait, because their objects count too", () => {
-  const world = new GatewayWorld({ machines: 1, isWatched: false, settings: { standalone: "yes" } }).form();
-  const gateway = world.addGateway();
-  const clients = Array.from({ length: 20 }, () => world.whole.connect(gateway.name));
-  const { proxy } = gateway.serving.gateway;
-  let mostCount = 0;
+/** Sends `count` commands on each of many connections, and returns the largest values that `measure` has given meanwhile. */
+function flood(world, gateway, { connections, count }, measure) {
+  const clients = Array.from({ length: connections }, () => world.whole.connect(gateway.name));
+  let most = 0;
   for (const client of clients)
-    for (let left = 4000; left > 0; left--) client.send(["INCR", "n"], () => undefined);
+    for (let left = count; left > 0; left--) client.send(["INCR", "n".repeat(100)], () => undefined);
   world.whole.runUntil("all is answered", () => {
-    mostCount = Math.max(mostCount, proxy.counts.outstandingCount);
+    most = Math.max(most, measure());
     return clients.every(({ openCount }) => openCount === 0);
   });
-  expect(mostCount).toBeWithin(10_000, 25_000);
-  expect(world.talk(gateway).ask("GET n")).toEqual(["80000"]);
+  expect(world.talk(gateway).ask(`GET ${"n".repeat(100)}`)).toEqual([String(connections * count)]);
+  return most;
+}
+
+function gatewayOfOneNode() {
+  const world = new GatewayWorld({ machines: 1, isWatched: false, settings: { standalone: "yes" } }).form();
+  return { world, gateway: world.addGateway() };
+}
+
+test("many long pipelines share the commands that a gateway has under way", () => {
+  const { world, gateway } = gatewayOfOneNode();
+  const outstanding = () => gateway.serving.gateway.proxy.counts.outstandingCount;
+  expect(flood(world, gateway, { connections: 20, count: 4000 }, outstanding)).toBeWithin(10_000, 25_000);
+});
+
+test("a gateway with little memory reads only some of many pipelines at a time", () => {
+  const { world, gateway } = gatewayOfOneNode();
+  gateway.memory.limitBytes = 12 * megabyte;
+  const inputBytes = () =>
+    Iterator.from(gateway.serving.server.clients).reduce((sum, each) => sum + each.inputBytes, 0);
+  expect(flood(world, gateway, { connections: 100, count: 600 }, inputBytes)).toBeWithin(
+    megabyte,
+    3 * megabyte,
+  );
+});
+
+test("a leader with little memory takes only some of the small writes that a gateway sends", () => {
+  const { world, gateway } = gatewayOfOneNode();
+  const [machine] = world.whole.machines;
+  machine.memory.limitBytes = 16 * megabyte;
+  world.whole.run(6000);
+  machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 20, backgroundMsMax: 21, loopMsMax: 21 };
+  const pendingBytes = () => machine.process.node.member.replica.pendingBytes;
+  expect(flood(world, gateway, { connections: 20, count: 2000 }, pendingBytes)).toBeWithin(50_000, 500_000);
 });

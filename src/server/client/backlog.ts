@@ -51,9 +51,11 @@ export class Backlog {
   readonly #clock: Pick<Clock, "after" | "monotonicMs">;
   readonly #memory: MemoryBudget;
   #isPolling = false;
-  /** The commands that were answered in this period, and in the last one that had any. */
+  /** The commands that were answered in this period. */
   #answeredCount = 0;
-  #earlierAnsweredCount = 0;
+  /** Those of the last period, if many were under way at its beginning and its end. Otherwise it says nothing about the leader's speed. */
+  #earlierAnsweredCount = Infinity;
+  #beganBusy = false;
   #periodBeganMs = -Infinity;
 
   constructor(clock: Pick<Clock, "after" | "monotonicMs">, memory: MemoryBudget) {
@@ -68,15 +70,20 @@ export class Backlog {
   }
 
   addCommands(count: number): void {
+    if (count < 0) this.#recordAnswers(-count);
     this.commandCount += count;
-    if (count >= 0) return;
+  }
+
+  #recordAnswers(count: number): void {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#periodBeganMs >= periodMs) {
-      this.#earlierAnsweredCount = this.#answeredCount;
+      const isBusy = this.commandCount >= commandCounts.min / 2;
+      this.#earlierAnsweredCount = isBusy && this.#beganBusy ? this.#answeredCount : Infinity;
       this.#answeredCount = 0;
       this.#periodBeganMs = nowMs;
+      this.#beganBusy = isBusy;
     }
-    this.#answeredCount -= count;
+    this.#answeredCount += count;
   }
 
   get #bytesMax(): number {

@@ -9,6 +9,7 @@
 // index are checked again when the users change.
 
 import type { LocalCommand } from "../../engine/command.ts";
+import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import type { Client } from "./client.ts";
@@ -39,6 +40,7 @@ export class CatchUpWaits {
 
   /** Whether a local command has to wait; the client is resumed when it may run. */
   holds(client: Client, command: LocalCommand, args: readonly string[]): boolean {
+    if (command.selectedDatabase !== undefined && selectsAtOnce(client)) return false;
     if (command.changesSubscriptions !== true)
       return needsCatchUp(client.context, command, args) && this.#hold(client);
     const isUnsubscribing = command.channels === undefined;
@@ -107,4 +109,13 @@ export function needsCatchUp(context: LocalContext, command: LocalCommand, args:
   // Nodes and operators need RAFT.* in every state.
   const isExempt = isCheckedLater || command.group === "raft" || command.flags.includes("no_auth");
   return !isExempt && !cluster.leading && server.access.isDefined(client.user);
+}
+
+/**
+ * Within a pipeline, a gateway treats SELECT of `default` as a follower does. It cannot tell whether ACL SETUSER has defined that user, so it
+ * goes by the permissions. The leader checks the database of each request.
+ */
+function selectsAtOnce({ access, connection, context, user }: Client): boolean {
+  const isOpen = access.isUnrestricted && user === defaultUserName;
+  return isOpen && !connection.hasSentAll && context.config.get("role") === "gateway";
 }

@@ -5,7 +5,7 @@ import { probesOf } from "../../commands/growth/probes.ts";
 import { range } from "../../commands/growth/stored.ts";
 import { listedCommands } from "../../docs/command-reference.ts";
 import { mayAddRoundTrips } from "../../docs/pipeline-table.ts";
-import { DistantWorld, entrances } from "./distant-world.ts";
+import { DistantWorld, type Entrance, entrances } from "./distant-world.ts";
 
 const login = "AUTH secret";
 /** For a write. */
@@ -83,4 +83,42 @@ describe.each(entrances)("on a %s", (entrance) => {
     },
     limitMs,
   );
+});
+
+describe("SELECT between the writes of a pipeline", () => {
+  const lines: readonly string[] = [
+    "INCR n",
+    "SELECT 1",
+    "INCR n",
+    "SELECT 2",
+    "INCR n",
+    "SELECT 0",
+    "INCR n",
+  ];
+
+  test.each(entrances)("adds no round trip on a %s, with and without requirepass", (entrance: Entrance) => {
+    for (const first of [[], ["CONFIG SET requirepass secret", login]]) {
+      const world = new DistantWorld({ isWatched: false });
+      expect(world.count(world.talk(entrance, ...first, "SET a 1"), lines)).toEqual({
+        roundTrips: least[entrance],
+        replies: ["1", "OK", "1", "OK", "1", "OK", "2"],
+      });
+    }
+  });
+
+  test.each(entrances)("is checked against the newest rules of an ACL user on a %s", (entrance: Entrance) => {
+    const world = new DistantWorld({ isWatched: false });
+    const admin = world.talk("leader", "ACL SETUSER app on >secret ~* &* +@all");
+    const talk = world.talk(entrance, "AUTH app secret", "SET a 1");
+    admin.ask("ACL SETUSER app -select");
+    expect(talk.ask("INCR n", "SELECT 1", "INCR n")).toEqual(["1", expect.stringContaining("NOPERM"), "2"]);
+  });
+
+  test("leads no write into a database that `default` has just lost, although the gateway does not know yet", () => {
+    const world = new DistantWorld({ isWatched: false });
+    const admin = world.talk("leader");
+    const talk = world.talk("gateway", "SET a 1");
+    admin.ask("ACL SETUSER default db=0");
+    expect(talk.ask("INCR n", "SELECT 1", "INCR n")).toEqual(["1", "OK", expect.stringContaining("NOPERM")]);
+  });
 });

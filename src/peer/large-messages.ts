@@ -8,15 +8,17 @@ import type { Link } from "./link.ts";
 /** Entries of this size are not sent again over the same link before they are answered or a slow node could have stored them. */
 const largeMessageBytes = 64 * 1024;
 const slowBytesPerMs = 50_000;
-/** A link of 1 Mbit/s. The wait for it is limited, because the answer may have been lost. */
+/** A link of 1 Mbit/s. */
 const thinBytesPerMs = 125;
-const thinWaitMsMax = 2000;
+/** The wait for such a link is limited, because the answer may have been lost. That is less likely once a repetition has no answer either. */
+const thinWaitMsMax = { first: 2000, repeated: 16_000 } as const;
 
 interface LargeMessage {
   readonly link: Link;
   readonly term: Term;
   readonly prevLogIndex: LogIndex;
   readonly lastEntryIndex: LogIndex;
+  readonly isRepeated: boolean;
   /** When it may be sent again. */
   readonly dueMs: number;
 }
@@ -33,17 +35,17 @@ export class LargeMessages {
   /** `message` was sent on `link`, and has `sizeBytes`. */
   sent(link: Link, { to, term, prevLogIndex, lastEntryIndex }: AppendEntries, sizeBytes: number): void {
     if (sizeBytes < largeMessageBytes) return;
-    const waitMs = Math.max(sizeBytes / slowBytesPerMs, Math.min(thinWaitMsMax, sizeBytes / thinBytesPerMs));
     const nowMs = this.#clock.monotonicMs();
     const earlier = this.#newest.get(to);
-    const follows =
-      earlier?.link === link &&
-      earlier.term === term &&
-      earlier.lastEntryIndex <= prevLogIndex &&
-      nowMs < earlier.dueMs;
+    const isUnanswered = earlier?.link === link && earlier.term === term;
+    const follows = isUnanswered && earlier.lastEntryIndex <= prevLogIndex && nowMs < earlier.dueMs;
+    const isRepeated = isUnanswered && (follows ? earlier.isRepeated : prevLogIndex < earlier.lastEntryIndex);
+    const thinMs = Math.min(thinWaitMsMax[isRepeated ? "repeated" : "first"], sizeBytes / thinBytesPerMs);
+    const waitMs = Math.max(sizeBytes / slowBytesPerMs, thinMs);
     this.#newest.set(to, {
       link,
       term,
+      isRepeated,
       prevLogIndex: follows ? earlier.prevLogIndex : prevLogIndex,
       lastEntryIndex,
       dueMs: Math.max(nowMs + waitMs, follows ? earlier.dueMs : 0),

@@ -213,6 +213,17 @@ describe("a reader that does not read", () => {
     expect(send(1, 3)).toBeTrue();
   });
 
+  test("gets the time of a thin line for entries that were repeated once", () => {
+    const { a } = world.pair();
+    world.network.bufferBytes = world.network.chunkBytesMax = 100_000_000;
+    a.records = [Buffer.alloc(1_000_000)];
+    const sentAfter = (ms) => {
+      world.clock.advance(ms);
+      return a.transport.send(appendEntries(1, 2, { prevLogIndex: 1, lastEntryIndex: 2 }));
+    };
+    expect([0, 1900, 200, 7900, 200].map(sentAfter)).toEqual([true, false, true, false, true]);
+  });
+
   test("makes the proxy link refuse requests", () => {
     const { a } = world.pair({ proxyQueueBytesMax: 100_000, responseTimeoutMs: 1_000_000 });
     world.network.clogged.add(world.connectionOf("proxy").other!);

@@ -1,6 +1,7 @@
 // How many reads and writes a requester has under way on this node. The order of a client's commands depends on these counts: a read must
 // not overtake a write, nor a write a read. So only this file changes them.
 
+import { assert } from "../../base/assert.ts";
 import type { Requester } from "./request.ts";
 
 /** What is counted, as the requester keeps it. */
@@ -18,6 +19,7 @@ export function readBegan(requester: PendingCounts): void {
 
 /** The read is answered, or taken back. */
 export function readEnded(requester: PendingCounts): void {
+  assert(requester.pendingReads > 0, "only a read that is under way to end");
   requester.pendingReads--;
 }
 
@@ -28,13 +30,14 @@ export function writeBegan(requester: PendingCounts): void {
 
 /** What `writeBegan` counted is answered, or taken back. */
 export function writeEnded(requester: PendingCounts): void {
+  assert(requester.pendingWrites > 0, "only a write that is under way to end");
   requester.pendingWrites--;
 }
 
 /** A read that was queued between writes is blocked on a key, and no longer counts as a write. */
 export function becameRead(requester: PendingCounts): void {
-  requester.pendingWrites--;
-  requester.pendingReads++;
+  writeEnded(requester);
+  readBegan(requester);
 }
 
 /** All reads of the requester have been queued between writes. */

@@ -266,6 +266,10 @@ export class DeferredPops {
     for (const pop of pops) {
       const { request, waiterId } = pop;
       const waiter = waiters.get(waiterId);
+      assert(
+        request.isDeferred && pendingHere(request.requester) === 1,
+        "a deferred pop to be its requester's only request",
+      );
       this.#remove(pop);
       if (waiter !== undefined) {
         request.args = argsForTheRest(waiter.wait, time.nowMs());

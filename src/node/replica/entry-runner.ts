@@ -2,6 +2,7 @@
 // the commands of many clients, and a few scripts in it would keep everything else waiting for seconds, heartbeats
 // included. What is read meanwhile is the state after some command of the log, as it is between two entries.
 
+import { assert } from "../../base/assert.ts";
 import type { Call } from "../../engine/call.ts";
 import type { GivenUp } from "./proposer.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -47,6 +48,7 @@ export class EntryRunner {
   /** Runs the requests of the entry that the state machine has begun; false when there is more to do after `untilMs`. */
   runRequests(requests: readonly Request[], untilMs: number): boolean {
     const { stateMachine, trace } = this.#options;
+    assert(this.#requests === null, "the requests of the previous entry to have run");
     trace?.longWaits.tell(requests, stateMachine.appliedIndex);
     this.#requests = requests;
     this.#at = 0;
@@ -55,6 +57,7 @@ export class EntryRunner {
 
   /** As `runRequests`, for the entry at `index`, whose commands nobody here waits for. `givenUp` is as in `Proposer`. */
   runBody(index: LogIndex, untilMs: number, givenUp: GivenUp | null): boolean {
+    assert(this.#requests === null, "the requests of the previous entry to have run");
     this.#givenUp = givenUp;
     this.#index = index;
     this.#at = bodyStartOf(this.#options.log.body(index));

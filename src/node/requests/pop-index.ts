@@ -1,5 +1,6 @@
 // The pops that a leader has deferred (replica/deferred-pops.ts), by their requesters and by the names of their keys in any database.
 
+import { assert } from "../../base/assert.ts";
 import type { Request, Requester } from "../../engine/requests/request.ts";
 import type { LogIndex } from "../../raft/types.ts";
 
@@ -44,6 +45,7 @@ export class PopIndex {
   }
 
   add(pop: DeferredPop): void {
+    assert(!this.#byRequester.has(pop.request.requester), "a requester to have one deferred pop at most");
     pop.number = ++this.#addedCount;
     this.#byRequester.set(pop.request.requester, pop);
     for (const key of pop.keys)

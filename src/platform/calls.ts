@@ -84,7 +84,7 @@ export interface NetworkCalls {
   readonly setTcpOption: (fd: number, option: TcpOption, value: number) => void;
   /** Whether the other end has closed the connection, before the event loop reports it. False if unknown. */
   readonly hasHungUp: (fd: number) => boolean;
-  /** How many bytes have arrived for a socket and have not been read; null if unknown. */
+  /** How many bytes have arrived for a socket and have not been read: 0 if only its end has. Null if nothing has, or if unknown. */
   readonly unreadBytes: (fd: number) => number | null;
   /** Milliseconds between the last data of a connection and the end of its input; null if unknown. */
   readonly idleBeforeEnd: (fd: number) => number | null;

@@ -64,14 +64,25 @@ export function setTcpOption(fd: number, option: TcpOption, wanted: number): voi
   library.setsockopt(fd, tcpProtocol, options[option], value, value.byteLength);
 }
 
-/** FIONREAD. */
+/** FIONREAD and POLLIN. */
 const countUnread = 0x541b;
+const readable = 1;
 
-const openCounter = lazily(() => systemFunctions({ ioctl: { args: ["i32", "u64", "ptr"], returns: "i32" } }));
+const openCounter = lazily(() =>
+  systemFunctions({
+    ioctl: { args: ["i32", "u64", "ptr"], returns: "i32" },
+    poll: { args: ["ptr", "u64", "i32"], returns: "i32" },
+  }),
+);
 
-/** Null when the system does not say. */
+/** A `struct pollfd`. */
+const polled = new Int32Array(2);
+
+/** As in `Platform`. It works for Unix sockets too. */
 export function unreadBytes(fd: number): number | null {
   const library = fd < 0 ? null : openCounter();
   if (library === null || typeof library === "string") return null;
-  return library.ioctl(fd, countUnread, value) === 0 ? value[0]! : null;
+  polled[0] = fd;
+  polled[1] = readable;
+  return library.poll(polled, 1, 0) > 0 && library.ioctl(fd, countUnread, value) === 0 ? value[0]! : null;
 }

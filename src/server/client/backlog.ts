@@ -4,14 +4,15 @@
 //   commands   While the process has `commandsMax` commands under way, a connection gets no more than an equal share of them. The limit
 //              follows the memory, and also how many were answered lately, so that a slow leader has few to hold for each gateway.
 //   input      A single read may bring 512 kB. So once the requests that wait or are under way have used their share of the memory, all
-//              sockets are paused until half of these requests are answered. Meanwhile a connection that waits for no reply is still
-//              read if only a little has arrived for it.
+//              sockets are paused until some of these requests are answered. That may take long, as during CLIENT PAUSE. So a socket is
+//              still read if its connection has little input, and if its client has disconnected.
 //   order      The sockets that were read longest ago are resumed first. But a read mostly ends within a request. While such incomplete
-//              requests exceed the same share, their connections keep their places, and so finish before further ones begin.
+//              requests exceed their share, their connections keep their places, and so finish before further ones begin.
 
 import type { Clock } from "../../base/clock.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import { platform } from "../../platform/platform.ts";
+import type { CommandQueue } from "./command-queue.ts";
 import { freeInputBytes } from "./input-window.ts";
 
 /** What the backlog needs of a connection. */
@@ -23,16 +24,21 @@ export interface BacklogSource {
   backlogChanged(): void;
 }
 
-/** The commands and the input may each take this share of the memory that is left. */
-const memoryShare = 1 / 8;
+/** The shares of the memory that is left, which the commands, the input and the incomplete requests may take. */
+const shares = { commands: 1 / 8, input: 1 / 3, incomplete: 1 / 8 } as const;
+/** The sockets are resumed at this share of the limit on the input. */
+const resumedShare = 3 / 4;
 const commandCounts = { min: 1024, max: 16_384 } as const;
 /** A small command under way takes about so much, with its garbage. */
-const commandBytes = 1024;
+export const commandBytes = 1024;
+/** A command counts once more for so many of its bytes, which are copied about twice. */
+const weightBytes = 512;
 /** The limit can still grow if a round trip takes half as long. */
 const periodMs = 500;
 const inputBytesMin = 2 * 1024 * 1024;
-/** So much input counts as a little. */
+/** So much input counts as little; for a poll, also this share of the memory that is left. */
 const smallInputBytes = 4096;
+const smallInputShare = 1 / 512;
 const pollMsMin = 5;
 /** A poll takes about 1 µs for each connection, so this keeps it at a tenth of the time. */
 const pollMsPerConnection = 0.01;
@@ -64,7 +70,7 @@ export class Backlog {
   }
 
   get commandsMax(): number {
-    const fittingCount = (this.#memory.spareBytes * memoryShare) / commandBytes;
+    const fittingCount = (this.#memory.spareBytes * shares.commands) / commandBytes;
     const answeredCount = Math.max(this.#answeredCount, this.#earlierAnsweredCount);
     return Math.max(commandCounts.min, Math.min(commandCounts.max, fittingCount, answeredCount));
   }
@@ -87,7 +93,7 @@ export class Backlog {
   }
 
   get #bytesMax(): number {
-    return Math.max(inputBytesMin, this.#memory.spareBytes * memoryShare);
+    return Math.max(inputBytesMin, this.#memory.spareBytes * shares.input);
   }
 
   add(part: BacklogPart): void {
@@ -99,7 +105,7 @@ export class Backlog {
   }
 
   get hasManyIncomplete(): boolean {
-    return this.incompleteBytes > this.#bytesMax;
+    return this.incompleteBytes > this.#memory.spareBytes * shares.incomplete;
   }
 
   moveToBack(part: BacklogPart): void {
@@ -108,7 +114,7 @@ export class Backlog {
 
   addInput(bytes: number): void {
     this.#bytes += bytes;
-    if (this.isFull ? this.#bytes < this.#bytesMax / 2 : bytes > 0 && this.#bytes > this.#bytesMax)
+    if (this.isFull ? this.#bytes < this.#bytesMax * resumedShare : bytes > 0 && this.#bytes > this.#bytesMax)
       this.#setFull(!this.isFull);
   }
 
@@ -124,12 +130,21 @@ export class Backlog {
     this.#clock.after(Math.max(pollMsMin, this.#parts.size * pollMsPerConnection), () => {
       this.#isPolling = false;
       this.#memory.measure();
-      if (this.isFull && this.#bytes < this.#bytesMax / 2) this.#setFull(false);
-      if (this.isFull) for (const part of this.#parts) part.poll();
+      if (this.isFull && this.#bytes < this.#bytesMax * resumedShare) this.#setFull(false);
+      if (this.isFull) this.#poll();
       this.#pollLater();
     });
   }
+
+  #poll(): void {
+    const { spareBytes } = this.#memory;
+    let leftBytes = spareBytes * shares.incomplete;
+    for (const part of this.#parts)
+      leftBytes -= part.poll(Math.max(smallInputBytes, Math.min(leftBytes, spareBytes * smallInputShare)));
+  }
 }
+
+type UnderWay = Pick<CommandQueue, "length" | "sizeBytes">;
 
 /** What one connection has in the backlog. */
 export class BacklogPart {
@@ -153,17 +168,20 @@ export class BacklogPart {
     return !this.#backlog.isFull || this.#isPolled || this.#hasEnded;
   }
 
-  /** Whether another command may start, while the connection has `commandCount` under way. */
-  allowsMore(commandCount: number): boolean {
+  /** Whether another command may start while those of `queue` are under way. */
+  allowsMore(queue: UnderWay): boolean {
     const backlog = this.#backlog;
+    const commandCount = weightedCountOf(queue);
     const { commandsMax } = backlog;
     const totalCount = backlog.commandCount - this.#commandCount + commandCount;
-    return totalCount < commandsMax || commandCount * (backlog.busyCount + 1) < commandsMax;
+    // Those that came first may have more than their shares.
+    const hasShare = commandCount * (backlog.busyCount + 1) < commandsMax && totalCount < 2 * commandsMax;
+    return totalCount < commandsMax || hasShare;
   }
 
-  /** `bytes` is the size of the requests that will be answered without any help from the client or from others. */
-  update(commandCount: number, bytes: number): void {
-    if (!this.#hasEnded) this.#record(commandCount, bytes);
+  /** `queue` is null while the client is blocked. `bytes` is the size of the requests that need no help from the client or from others. */
+  update(queue: UnderWay | null, bytes: number): void {
+    if (!this.#hasEnded) this.#record(queue === null ? 0 : weightedCountOf(queue), bytes);
   }
 
   #record(commandCount: number, bytes: number): void {
@@ -199,14 +217,21 @@ export class BacklogPart {
     this.#record(0, 0);
   }
 
-  poll(): void {
-    if (this.#isPolled || this.#bytes > 0) return;
-    const bytes = platform.unreadBytes(this.#source.fileDescriptor);
-    if (bytes !== null && bytes > 0 && bytes <= smallInputBytes) this.setPolled(true);
+  /** Lets the socket be read once if the connection then has at most `bytesMax`. Returns how much that read will bring. */
+  poll(bytesMax: number): number {
+    const isAsked = !this.#isPolled && this.#bytes <= bytesMax;
+    const bytes = isAsked ? platform.unreadBytes(this.#source.fileDescriptor) : null;
+    if (bytes === null || this.#bytes + bytes > bytesMax) return 0;
+    this.setPolled(true);
+    return bytes;
   }
 
   setPolled(isPolled: boolean): void {
     this.#isPolled = isPolled;
     this.#source.backlogChanged();
   }
+}
+
+function weightedCountOf({ length, sizeBytes }: UnderWay): number {
+  return length + Math.floor(sizeBytes / weightBytes);
 }

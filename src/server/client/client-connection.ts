@@ -18,7 +18,7 @@ import { platform } from "../../platform/platform.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { droppedCommand, RequestParser } from "../../resp/request-parser.ts";
 import { isForGuests } from "./admission.ts";
-import { BacklogPart, type BacklogSource } from "./backlog.ts";
+import { BacklogPart, type BacklogSource, commandBytes } from "./backlog.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
 import { outageMsMin } from "./client-wait.ts";
@@ -227,9 +227,11 @@ export class ClientConnection implements WindowedInput, BacklogSource {
   process(): void {
     if (this.#queue.writesAside) this.#queue.advance();
     if (this.#closing || this.#closed || this.#takeover !== null) return;
+    const { length } = this.#queue;
     this.#processing = true;
     this.#inputWaits = !this.#consume();
     this.#processing = false;
+    this.#host.memoryBudget.record(Math.max(0, this.#queue.length - length) * commandBytes);
     if (this.#closed) return;
     // Otherwise the flush does it.
     if (this.#out.sizeBytes === 0) this.#timeReplies();
@@ -268,7 +270,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
 
   #allowsMore(): boolean {
     const queue = this.#queue;
-    return !this.#out.keepsTooMuch && this.pace.allowsMore(queue) && this.#backlog.allowsMore(queue.length);
+    return !this.#out.keepsTooMuch && this.pace.allowsMore(queue) && this.#backlog.allowsMore(queue);
   }
 
   #dispatch(args: GivenArguments): boolean {
@@ -306,7 +308,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     const { isForOthers } = this.client.wait;
     const isDraining = this.#inputWaits && !this.#awaitsOutput && !isForOthers && !this.#closing;
     const bytes = (isDraining ? this.#parser.bufferedBytes : 0) + Math.min(this.sentBytes, freeInputBytes);
-    this.#backlog.update(isForOthers ? 0 : this.#queue.length, bytes);
+    this.#backlog.update(isForOthers ? null : this.#queue, bytes);
     this.backlogChanged();
   }
 
@@ -509,7 +511,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     this.#isSocketGone = this.#inputEnded = true;
     this.#out.drop();
     this.client.wait.inputEnded(Infinity);
-    this.client.wait.isDelayed = true;
+    this.client.wait.isDisconnected = true;
     this.#host.processLater(this);
   }
 

@@ -32,6 +32,8 @@ export class ClientWait {
   blocking: BlockingCall | null = null;
   /** Since its last input, a command has waited for a leader or for the end of a pause, or for `outageMsMin`. */
   isDelayed = false;
+  /** Its socket is gone. */
+  isDisconnected = false;
   /** The request that may wait for a key, or that changes what the client may do next. */
   #request: Request | null = null;
   #hasEndedLate = false;
@@ -57,7 +59,12 @@ export class ClientWait {
 
   /** The client has disconnected, and its request would pop an element, which would then be lost. */
   get popsForGoneClient(): boolean {
-    return this.#hasEndedLate && this.isDelayed && this.#request?.command.requeue !== undefined;
+    return (this.hasGivenUp || this.isDisconnected) && this.#request?.command.requeue !== undefined;
+  }
+
+  /** The client has ended its input while its commands were held up, so no pop of it may start. */
+  get hasGivenUp(): boolean {
+    return this.#hasEndedLate && this.isDelayed;
   }
 
   /** The client has ended its input, `idleMs` after its last command. */

@@ -121,7 +121,7 @@ test("a gateway with little memory reads only some of many pipelines at a time",
     Iterator.from(gateway.serving.server.clients).reduce((sum, each) => sum + each.inputBytes, 0);
   expect(flood(world, gateway, { connections: 100, count: 600 }, inputBytes)).toBeWithin(
     megabyte,
-    3 * megabyte,
+    4.5 * megabyte,
   );
 });
 

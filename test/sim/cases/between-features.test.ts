@@ -217,3 +217,19 @@ test("a gateway that resumes its messages gives a new subscriber no older one", 
   whole.run(100);
   expect(subscriber.takePushes()).toEqual(["[message, news, new]"]);
 });
+
+test.each(["LPOP jobs", "BLPOP jobs 0"])(
+  "%s takes nothing for a client that has left during a pause",
+  (line) => {
+    const { world, whole, leader } = worldOf();
+    const operator = world.talk(leader, "RPUSH jobs one", "CLIENT PAUSE 60000 WRITE");
+    const worker = whole.connect(leader.name);
+    worker.send(line.split(" "), () => undefined);
+    whole.run(100);
+    worker.close();
+    whole.run(100);
+    operator.ask("CLIENT UNPAUSE");
+    whole.run(100);
+    expect(operator.ask("LLEN jobs")).toEqual(["1"]);
+  },
+);

@@ -27,6 +27,8 @@ export interface MemoryBudgetOptions {
   readonly gauge: MemoryGauge;
   /** Frees all garbage at once. Unless `isUrgent`, the system may get the memory back only 100 ms later. */
   readonly collectGarbage: (isUrgent: boolean) => void;
+  /** Stalls the process, so that the allocator returns the free parts of its partly used blocks to the system. */
+  readonly returnFreeMemory?: () => void;
   /** Is told how much garbage a command may leave before that is collected, and `check` is called. */
   readonly limitGarbage?: (bytes: number) => void;
   /** `oom-protection`. */
@@ -52,6 +54,8 @@ const urgentShare = 1 / 4;
 /** With less than this share of the margin beyond the reserve, the process gives up what it can do without. */
 const shortShare = 1 / 4;
 const reliefIntervalMs = 20;
+/** After a call of `returnFreeMemory` that has brought less than so much, the next one waits. */
+const inVain = { bytes: 4 * megabyte, waitMs: 2000 } as const;
 
 /** One for each process. */
 export class MemoryBudget {
@@ -68,6 +72,7 @@ export class MemoryBudget {
   #creditBytes = 0;
   #recordedBytes = 0;
   #nextCollectionMs = -Infinity;
+  #nextReturnMs = -Infinity;
   readonly #reliefs = new Set<(expectedBytes: number) => void>();
   /** Infinity while it runs. */
   #nextReliefMs = -Infinity;
@@ -161,7 +166,18 @@ export class MemoryBudget {
     const endedMs = clock.monotonicMs();
     this.#nextCollectionMs = endedMs + (endedMs - startedMs) * pauseFactor;
     this.measure();
+    if (isUrgent && this.isShort && endedMs >= this.#nextReturnMs) this.#returnFreeMemory();
     this.#collectedShare = this.usedReserveShare;
+  }
+
+  #returnFreeMemory(): void {
+    const { clock, returnFreeMemory } = this.#options;
+    if (returnFreeMemory === undefined) return;
+    const { processBytes } = this;
+    returnFreeMemory();
+    this.measure();
+    if (processBytes - this.processBytes < inVain.bytes)
+      this.#nextReturnMs = clock.monotonicMs() + inVain.waitMs;
   }
 
   /**

@@ -25,7 +25,7 @@ import { LineOutput } from "../server/log/line-output.ts";
 import type { LogFile } from "../server/log/log-file.ts";
 import { openLog } from "../server/log/process-log.ts";
 import { StandardError } from "../server/log/standard-error.ts";
-import { processMemory, returnGarbage } from "../server/metrics/memory-usage.ts";
+import { processMemory, returnFreeMemory, returnGarbage } from "../server/metrics/memory-usage.ts";
 import { clientsFor, openFilesMax } from "../server/open-files.ts";
 import { PidFile, pidFilePath } from "../server/pid-file.ts";
 import type { RestartedProcess } from "../server/restart/node-restart.ts";
@@ -129,6 +129,7 @@ export class ServerProcess {
       clock: this.#clock,
       gauge: platform,
       collectGarbage: (isUrgent) => (isUrgent ? returnGarbage() : processMemory.collect(true)),
+      returnFreeMemory,
       limitGarbage,
       isOn: config.watch("oom-protection"),
     });

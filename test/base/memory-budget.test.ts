@@ -42,3 +42,25 @@ test("expect() does not measure for each small amount while the reserve is in us
   expect(budget.spareBytes).toBeNegative();
   expect(measurementCount).toBeWithin(1, 100);
 });
+
+test("an urgent collection that leaves little memory has free memory returned, but seldom if that does not help", () => {
+  let [nowMs, usedMegabytes, freeMegabytes, returnCount] = [0, 400, 10, 0];
+  const budget = new MemoryBudget({
+    clock: { monotonicMs: () => nowMs },
+    gauge: {
+      systemMemory: () => ({ limitBytes: 512 * megabyte, availableBytes: (512 - usedMegabytes) * megabyte }),
+      processBytes: () => usedMegabytes * megabyte,
+    },
+    collectGarbage: () => undefined,
+    returnFreeMemory() {
+      returnCount++;
+      usedMegabytes -= freeMegabytes;
+      freeMegabytes = 0;
+    },
+    isOn: () => true,
+  });
+  const countAfter = (ms) => ((nowMs += ms), budget.collectGarbage(true), returnCount);
+  expect(countAfter(0)).toBe(0);
+  usedMegabytes = 500;
+  expect([0, 0, 1900, 200].map(countAfter)).toEqual([1, 2, 2, 3]);
+});

@@ -110,7 +110,8 @@ export class KeyspaceLoader {
     reader.end();
     this.#chunkCount += 1;
     const tier = this.tier ?? this.#keyspace.tier;
-    if (tier !== null) this.#keepWithin(tier, chunk.length);
+    if (tier !== null) this.#keepWithin(tier);
+    recordGarbage(copiesPerChunk * chunk.length);
   }
 
   /** No further chunk follows: frees the value that was being read. */
@@ -132,11 +133,10 @@ export class KeyspaceLoader {
     return this.#hasEnded;
   }
 
-  #keepWithin(tier: LoadingTier, chunkBytes: number): void {
+  #keepWithin(tier: LoadingTier): void {
     const value = this.#partialValue;
     if (value !== null && value.pagedBytes >= pagedBytesMin) attachValue(value, tier.pages);
     tier.makeRoom();
-    recordGarbage(copiesPerChunk * chunkBytes);
   }
 
   #readHead(reader: ChunkReader): Head {

@@ -28,6 +28,8 @@ export interface Memory {
   collectOld(heapBytes: number): void;
 }
 
+const returnMs = 100;
+
 const oldGarbage = new OldGarbage();
 const promotedGarbage = new PromotedGarbage();
 let lastKnown: MemoryUsage = { used: 0, rss: 0, files: 0 };
@@ -63,6 +65,14 @@ export function collectGarbage(sweeps = false): void {
 /** Collects all garbage, and returns its memory to the system at once. After `collectGarbage`, the allocator keeps it for another 100 ms. */
 export function returnGarbage(): void {
   Bun.gc(true);
+}
+
+/**
+ * The allocator returns the free parts of partly used blocks only while the main thread sleeps, about 1 MB in a millisecond. A process that
+ * is never idle would keep them: loading a list of 60 MB from a snapshot leaves as much again.
+ */
+export function returnFreeMemory(): void {
+  Bun.sleepSync(returnMs);
 }
 
 /** The runtime's figures agree with each other only right after a collection. */

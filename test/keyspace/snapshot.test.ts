@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { Packr, Unpackr } from "msgpackr/pack";
+import { recordCollection, setCommandGarbageCollector } from "../../src/base/command-garbage.ts";
 import { type Random, SeededRandom } from "../../src/base/random.ts";
 import { KeyspaceLoader } from "../../src/keyspace/snapshots/snapshot-loader.ts";
 import { pendingEntry, StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
@@ -51,6 +52,18 @@ describe("keyspaceChunks() and KeyspaceLoader", () => {
   test("bring back a keyspace that never held anything", () => {
     const keyspace = new Keyspace(3);
     expectSame(loaded(keyspaceChunks(keyspace)), keyspace);
+  });
+
+  test("have the garbage collected while a large snapshot is loaded", () => {
+    const keyspace = new Keyspace(3);
+    for (let at = 0; at < 2000; at++) keyspace.db(0).set(`key:${at}`, "v".repeat(10_000));
+    const chunks = Array.from(keyspaceChunks(keyspace), (chunk) => Uint8Array.from(chunk));
+    let collectionCount = 0;
+    recordCollection();
+    const previous = setCommandGarbageCollector(() => collectionCount++);
+    loaded(chunks);
+    setCommandGarbageCollector(previous);
+    expect(collectionCount).toBeGreaterThanOrEqual(2);
   });
 
   test("bring back every form of value, deadlines, versions, order and sequences", () => {

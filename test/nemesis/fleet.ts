@@ -2,9 +2,10 @@
 // all that was done to them is undone and all nodes must come to hold the same.
 
 import { Cluster } from "../support/cluster.ts";
+import { freePorts } from "../support/free-ports.ts";
 import type { Place } from "../support/scenario.ts";
 import { until } from "../support/until.ts";
-import type { RaftInfo } from "../support/vlot-process.ts";
+import { type RaftInfo, VlotProcess } from "../support/vlot-process.ts";
 import type { Findings } from "./findings.ts";
 import { Machine } from "./machine.ts";
 import { PeerNetwork } from "./peer-network.ts";
@@ -29,6 +30,7 @@ interface Listed {
 export class Fleet {
   readonly network: PeerNetwork;
   readonly machines: Machine[];
+  readonly gateways: Machine[] = [];
   readonly #cluster: Cluster;
   readonly #findings: Findings;
 
@@ -73,6 +75,21 @@ export class Fleet {
     const machine = new Machine(await this.#cluster.grow(), false, this.#findings);
     this.machines.push(machine);
     return machine;
+  }
+
+  /** Starts a gateway whose links pass through the network. */
+  async addGateway(place: Place, flags: readonly string[]): Promise<void> {
+    const [port = 0] = freePorts(1);
+    const join = this.members.map(({ name }) => this.network.addressOf(name)).join(",");
+    const name = `g${this.gateways.length + 1}`;
+    const process = new VlotProcess(place, {
+      name,
+      port,
+      flags: ["--join", join, ...flags],
+      isGateway: true,
+    });
+    await process.start();
+    this.gateways.push(new Machine(process, true, this.#findings));
   }
 
   /** Whether a majority of the members run and all of them hear each other without delay. */
@@ -129,7 +146,7 @@ export class Fleet {
 
   /** Ends all processes. */
   async end(): Promise<void> {
-    await Promise.all(this.machines.map((machine) => machine.kill()));
+    await Promise.all([...this.machines, ...this.gateways].map((machine) => machine.kill()));
   }
 
   async #tryToSettle(): Promise<Machine | null> {

@@ -4,11 +4,12 @@
 import { type Random, SeededRandom } from "../../src/base/random.ts";
 import { type FaultContext, type Faults, pickSome } from "./fault.ts";
 import type { Fleet } from "./fleet.ts";
+import { gatewayFaults } from "./gateway-faults.ts";
 import { memberFaults } from "./member-faults.ts";
 import { partitionFaults } from "./partition-faults.ts";
 import { killFaults, pauseFaults } from "./process-faults.ts";
 
-export const schedules = ["kill", "pause", "partition", "member"] as const;
+export const schedules = ["kill", "pause", "partition", "member", "gateway"] as const;
 export type Schedule = (typeof schedules)[number];
 
 /** Shortest and longest time in milliseconds: how long a fault lasts, and how long its hand rests after it. */
@@ -119,5 +120,7 @@ function faultsOf(schedule: Schedule, nodes: number): Faults {
       return partitionFaults;
     case "member":
       return memberFaults(nodes);
+    case "gateway":
+      return gatewayFaults;
   }
 }

@@ -2,6 +2,7 @@
 //
 //     bun run nemesis -- [--minutes 10] [--nodes 3] [--shards 2] [--seed 7] [--proxy] [--patience 4] [--schedule kill,pause,partition,member]
 //     bun run nemesis -- --shards 3 --cross-shard        transactions over all shards, in follower-mode standalone
+//     bun run nemesis -- --all-features        the simulator's clients and specification, with gateways; a new cluster for each seed
 //     bun run nemesis -- --failover 20        how long writes are held up by so many faults of the leader, of each kind
 //     bun run nemesis -- --failover 20 --lease        the same while clients read by lease
 //
@@ -12,6 +13,7 @@
 import { parseArgs } from "node:util";
 import { Place } from "../support/scenario.ts";
 import { setStallLimitMs } from "../support/watchdog.ts";
+import { runAllFeatures } from "./all-features-run.ts";
 import { FailoverTrial, failoverBounds, leaderFaults } from "./failover.ts";
 import { type FaultRecord, type Schedule, schedules } from "./hands.ts";
 import { NemesisRun } from "./nemesis-run.ts";
@@ -31,13 +33,14 @@ interface Arguments {
   readonly seed: number;
   readonly isProxied: boolean;
   readonly isOneServer: boolean;
+  readonly hasAllFeatures: boolean;
   readonly chosen: readonly Schedule[];
   /** 0: no measuring. */
   readonly failovers: number;
   readonly readsByLease: boolean;
 }
 
-const place = new Place();
+let place = new Place();
 const isFine = await main(argumentsOf(Bun.argv.slice(2)));
 await place.end();
 if (isFine) place.remove();
@@ -45,6 +48,7 @@ else console.log(place.report());
 process.exit(isFine ? 0 : 1);
 
 function main(given: Arguments): Promise<boolean> {
+  if (given.hasAllFeatures) return tryAllFeatures(given);
   return given.failovers > 0 ? measureFailovers(given) : torment(given);
 }
 
@@ -58,6 +62,7 @@ function argumentsOf(argv: readonly string[]): Arguments {
       seed: { type: "string", default: String(Math.floor(Math.random() * 1e6)) },
       proxy: { type: "boolean", default: false },
       "cross-shard": { type: "boolean", default: false },
+      "all-features": { type: "boolean", default: false },
       schedule: { type: "string" },
       failover: { type: "string", default: "0" },
       lease: { type: "boolean", default: false },
@@ -84,6 +89,7 @@ function argumentsOf(argv: readonly string[]): Arguments {
     seed,
     isProxied: values.proxy,
     isOneServer: values["cross-shard"],
+    hasAllFeatures: values["all-features"],
     chosen,
     failovers,
     readsByLease: values.lease,
@@ -186,6 +192,26 @@ function described({ fromMs, lengthMs }: Gap, faults: readonly FaultRecord[]): s
   }
   calmMs = Math.max(calmMs, fromMs + lengthMs - atMs);
   return `${Math.round(lengthMs)} ms, of which at most ${Math.round(calmMs)} in a row without a fault (${atWork.map(({ name }) => name).join(", ") || "no fault"})`;
+}
+
+// ── All features ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+async function tryAllFeatures({ chosen, minutes, seed }: Arguments): Promise<boolean> {
+  for (const endMs = performance.now() + minutes * 60_000; performance.now() < endMs; seed++) {
+    const { counts, findings } = await runAllFeatures({
+      place,
+      seed,
+      schedules: chosen,
+      durationMs: chapterMs,
+    });
+    console.log(`--seed ${seed}: ${JSON.stringify(counts)}`);
+    for (const finding of findings) console.log(`\nFOUND ${finding}`);
+    if (findings.length > 0) return false;
+    await place.end();
+    place.remove();
+    place = new Place();
+  }
+  return true;
 }
 
 // ── Failover ────────────────────────────────────────────────────────────────────────────────────────────────────────

@@ -162,6 +162,7 @@ export class PeerConnection {
 function diallerOf(args: readonly string[]): number | null {
   const name = (args[0] ?? "").toUpperCase();
   if (name === "AUTH") return null;
+  if (name === "RAFT.GATEWAY") return Number(args[5]);
   const address = name === "RAFT.PEER" ? args[6] : name === "RAFT.NODE" ? args[3] : "";
   return Number(address?.split(":").at(-1));
 }

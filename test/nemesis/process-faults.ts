@@ -35,7 +35,7 @@ function someMajority({ fleet, random }: FaultContext): Machine[] {
   return pickSome(random, fleet.members, majorityOf(fleet));
 }
 
-async function kill(machines: readonly (Machine | null | undefined)[]): Promise<Undo | null> {
+export async function kill(machines: readonly (Machine | null | undefined)[]): Promise<Undo | null> {
   const victims = present(machines).filter(({ state }) => state !== "down");
   if (victims.length === 0) return null;
   await Promise.all(victims.map((machine) => machine.kill()));
@@ -54,7 +54,7 @@ async function stop(machine: Machine | null | undefined): Promise<Undo | null> {
   };
 }
 
-async function pause(machines: readonly (Machine | null | undefined)[]): Promise<Undo | null> {
+export async function pause(machines: readonly (Machine | null | undefined)[]): Promise<Undo | null> {
   const victims = present(machines).filter(({ state }) => state === "running");
   for (const machine of victims) machine.pause();
   if (victims.length === 0) return null;

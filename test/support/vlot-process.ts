@@ -24,6 +24,8 @@ export interface VlotProcessOptions {
   readonly executable?: string;
   /** On top of the environment of the test. */
   readonly env?: Readonly<Record<string, string>>;
+  /** It has the role gateway, and `info` gives the fields of INFO gateway. */
+  readonly isGateway?: boolean;
 }
 
 /** RAFT.INFO's fields by name. */
@@ -47,6 +49,7 @@ export class VlotProcess {
   readonly #configFile: string | undefined;
   readonly #password: string | undefined;
   readonly #env: Readonly<Record<string, string>>;
+  readonly #isGateway: boolean;
   readonly #idleClients: RespClient[] = [];
   #child: Bun.Subprocess | null = null;
 
@@ -61,6 +64,7 @@ export class VlotProcess {
     this.#configFile = options.configFile;
     this.#password = options.password;
     this.#env = options.env ?? {};
+    this.#isGateway = options.isGateway ?? false;
   }
 
   get address(): string {
@@ -99,8 +103,7 @@ export class VlotProcess {
       this.executable,
       ...(this.#configFile === undefined ? [] : [this.#configFile]),
       ...own,
-      "--log-segment-size",
-      segmentSize,
+      ...(this.#isGateway ? ["--role", "gateway"] : ["--log-segment-size", segmentSize]),
       ...this.#flags,
       ...extraFlags,
     ];
@@ -180,7 +183,7 @@ export class VlotProcess {
     const kept = this.#idleClients.pop();
     const client = kept ?? (await RespClient.connect(this.port, this.#clientOptions(askTimeoutMs)));
     try {
-      const reply = await client.call("RAFT.INFO");
+      const reply = await client.call(...(this.#isGateway ? ["INFO", "gateway"] : ["RAFT.INFO"]));
       const isKept = reply.kind === "bulk" && atEndOfWait(() => this.#idleClients.pop()?.close());
       if (isKept) this.#idleClients.push(client);
       else client.close();

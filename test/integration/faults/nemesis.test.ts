@@ -3,9 +3,10 @@
 // is `bun run nemesis -- --minutes 10`.
 
 import { expect } from "bun:test";
+import { runAllFeatures } from "../../nemesis/all-features-run.ts";
 import { schedules } from "../../nemesis/hands.ts";
 import { NemesisRun } from "../../nemesis/nemesis-run.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
@@ -37,3 +38,18 @@ for (const isProxied of sized({ quick: [true], long: [false, true] })) {
     },
   );
 }
+
+long(scenario)(
+  `the simulator's clients get the specification's replies from gateways and nodes (SEED=${seed})`,
+  async (place) => {
+    const { counts, findings } = await runAllFeatures({
+      place,
+      seed,
+      schedules,
+      durationMs: sized({ quick: 4000, long: 15_000 }),
+    });
+    expect(findings).toEqual([]);
+    expect(counts.faults).toBeGreaterThan(0);
+    expect(counts.writes).toBeGreaterThan(20);
+  },
+);

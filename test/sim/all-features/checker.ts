@@ -34,6 +34,8 @@ export interface CheckedRun {
   readonly keyspaces: readonly Keyspace[];
   /** When the clients that were still blocked have left. */
   readonly endMs: number;
+  /** Is told the earliest state that an operation can have seen. */
+  readonly placed?: (operation: Operation, state: number) => void;
 }
 
 /** How far a connection has been followed. */
@@ -117,8 +119,10 @@ export class Checker {
     const { openWatch } = cursor;
     if (openWatch !== null && this.#hasBegunBy(openWatch.answeredMs))
       this.#watched.get(openWatch).last = this.#specification.watch(openWatch);
-    for (; cursor.at < operations.length && this.#settles(cursor, operations[cursor.at]); cursor.at++)
+    for (; cursor.at < operations.length && this.#settles(cursor, operations[cursor.at]); cursor.at++) {
       cursor.tried.clear();
+      this.#run.placed?.(operations[cursor.at], this.#state);
+    }
   }
 
   /** Whether the operation has its place in this state, or needs none. Throws if no later state can be its place. */
@@ -255,7 +259,8 @@ export class Checker {
   }
 
   #hasEndedBefore(atMs: number): boolean {
-    return (this.#run.writes[this.#state]?.execution.atMs ?? Infinity) < atMs;
+    const write = this.#run.writes[this.#state];
+    return write !== undefined && (write.latestMs ?? write.execution.atMs) < atMs;
   }
 
   #fail({ at, connection }: Cursor, problem: string): never {

@@ -98,7 +98,7 @@ export function executionsOf(world: VirtualWorld, { byShard }: CommitTimes, pipe
   }
 }
 
-class LogReplay extends StateMachine {
+export class LogReplay extends StateMachine {
   /** How many steps of a pipeline the running command has begun. */
   stepCount = 0;
   readonly #pipelines;

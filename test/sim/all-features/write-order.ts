@@ -24,6 +24,8 @@ export interface Write {
   readonly attempt: Args | null;
   /** The client has got the reply of this execution. */
   isHeard: boolean;
+  /** If the time of its execution is only a lower bound: when it has certainly taken effect. */
+  latestMs?: number;
 }
 
 /** Throws if the executions do not fit what the clients have seen. */

@@ -8,6 +8,7 @@ import { chance, pick } from "../differential/generator/values.ts";
 import { CallSource } from "../sim/all-features/call-source.ts";
 import { type Audience, Client } from "../sim/all-features/client.ts";
 import { Causes, hasUnknownOutcome } from "../sim/all-features/deviations.ts";
+import { Features, tierBudgets } from "../sim/all-features/features.ts";
 import { describeOperation, timeoutMsOf } from "../sim/all-features/operation.ts";
 import { Parts } from "../sim/all-features/parts.ts";
 import { randomStream } from "../sim/random-stream.ts";
@@ -28,8 +29,9 @@ export interface AllFeaturesOptions {
 }
 
 /** These outlast all faults, so a gateway has to hide each fault of a node or a link. */
-const timeoutFlags = ["--leader-wait-timeout", "120000", "--proxy-response-timeout", "120000"];
-const nodeFlags = ["--log-max-file-size", "0", "--script-max-steps", "10000000", ...timeoutFlags];
+const gatewayFlags = ["--leader-wait-timeout", "120000", "--proxy-response-timeout", "120000"];
+/** Nodes keep their usual timeouts: if a reset loses a write that a follower has forwarded, its client waits for `leader-wait-timeout`. */
+const nodeFlags = ["--log-max-file-size", "0", "--script-max-steps", "10000000"];
 const modes = [
   ["--standalone", "yes"],
   ["--follower-mode", "standalone"],
@@ -48,11 +50,23 @@ const quietMs = 1500;
 export async function runAllFeatures({ place, seed, schedules, durationMs }: AllFeaturesOptions) {
   const random = randomStream(seed, "nemesis");
   const findings = new Findings();
+  const source = new CallSource(random, {
+    hasLargeValues: chance(random, 30),
+    hasShards: false,
+    isForUpgrade: false,
+  });
+  const features = new Features(random, new Parts(), { hasShards: false, seesAllKeys: source.seesAllKeys });
   const flags = [...nodeFlags, ...pick(random, modes)];
+  for (const [name, value] of Object.entries(features.settings)) flags.push(`--${name}`, value);
+  if (features.hasTier) flags.push("--tier-memory", pick(random, tierBudgets));
   const fleet = await Fleet.form({ place, nodes: 3, flags, findings, isOneMachine: chance(random, 50) });
-  while (fleet.gateways.length < 2) await fleet.addGateway(place, timeoutFlags);
+  for (const args of features.setUpCalls) {
+    const reply = await fleet.machines[0].process.ask(...args);
+    if (reply !== "OK") throw new Error(`${args.join(" ")} has got ${reply}`);
+  }
+  while (fleet.gateways.length < 2) await fleet.addGateway(place, gatewayFlags);
   await untilAllServe(fleet);
-  const audience = audienceOf(fleet, random, findings);
+  const audience = audienceOf(fleet, random, findings, { source, login: features.login });
   const clients = Array.from(
     { length: clientCount },
     (_, at) => new Client(`client ${at + 1}`, audience, new SeededRandom(random.uint32())),
@@ -105,7 +119,7 @@ export async function runAllFeatures({ place, seed, schedules, durationMs }: All
 }
 
 /** The world of the clients has the machine's clock and sockets in place of the virtual ones. */
-function audienceOf(fleet: Fleet, random: SeededRandom, findings: Findings): Audience {
+function audienceOf(fleet: Fleet, random: SeededRandom, findings: Findings, { login, source }): Audience {
   const targets = [...fleet.gateways, ...(chance(random, 50) ? [...fleet.gateways, ...fleet.machines] : [])];
   const sockets = new BunNetwork(systemClock);
   const connect = (target: string, _port: number, timeoutMs: number, handlers) => {
@@ -132,16 +146,12 @@ function audienceOf(fleet: Fleet, random: SeededRandom, findings: Findings): Aud
     setTimeout(() => Set.prototype.delete.call(openSignatures, signature), 3);
   return {
     world: { time, machines: [], connect: (target) => new VirtualClient(network, "client", target) },
-    source: new CallSource(random, {
-      hasLargeValues: chance(random, 30),
-      hasShards: false,
-      isForUpgrade: false,
-    }),
+    source,
     parts: new Parts(),
     connections: [],
     openSignatures,
     targets: () => targets.map(({ name }) => name),
-    login: [],
+    login,
     isPaused: false,
     isStopped: false,
   };

@@ -37,6 +37,11 @@ export class Features {
     if (draw("pinned database", hasShards ? 20 : 0)) this.#setUp.push(["CLUSTER", "PINDB", "1"]);
   }
 
+  /** The commands that `setUp` sends. */
+  get setUpCalls(): readonly Args[] {
+    return this.#setUp;
+  }
+
   /** To be called when the cluster has formed. */
   setUp({ shards, whole }: GatewayWorld): void {
     const random = this.#random;

@@ -31,7 +31,7 @@ export interface AllFeaturesOptions {
 /** These outlast all faults, so a gateway has to hide each fault of a node or a link. */
 const gatewayFlags = ["--leader-wait-timeout", "120000", "--proxy-response-timeout", "120000"];
 /** Nodes keep their usual timeouts: if a reset loses a write that a follower has forwarded, its client waits for `leader-wait-timeout`. */
-const nodeFlags = ["--log-max-file-size", "0", "--script-max-steps", "10000000"];
+const nodeFlags = ["--log-max-file-size", "0", "--script-max-steps", "100000000"];
 const modes = [
   ["--standalone", "yes"],
   ["--follower-mode", "standalone"],

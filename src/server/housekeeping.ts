@@ -122,7 +122,7 @@ export class Housekeeping {
       if (client.outputBytes > 0) connection.checkUnreadOutput(nowMs);
       if (connection.isGuest && nowMs - client.createdAtMs > guestMsMax) connection.turnAway();
       const isExempt = idleMsMax === 0 || connection.isWaiting || client.type !== "normal";
-      if (isExempt || nowMs - client.lastActiveAtMs <= idleMsMax) continue;
+      if (isExempt || !connection.isInactiveSince(nowMs - idleMsMax)) continue;
       this.#options.logger.verbose("Closing idle client");
       connection.close();
     }

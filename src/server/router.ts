@@ -265,8 +265,8 @@ export class Router {
   #route(client: Client, asker: Asker, request: Request): Outcome {
     if (this.#node.isClosing) return "waits";
     const { command } = request;
-    if (command.findsNothing !== undefined && client.wait.hasGivenUp)
-      return (client.connection.close(), "waits");
+    if (command.findsNothing !== undefined && client.wait.hasLeftDuringPause)
+      return (client.closeAfterReplies(), "waits");
     if (command.timeoutOf !== undefined && this.#held.endsBlocking(client, request)) return "started";
     if (command.runsOthers === true)
       request.caller = callerOf(client.userId, request, this.#routing.seesOneServer(client));

@@ -13,7 +13,6 @@
 // a blocked client is never paused: the node would not notice a disconnect, and would pop the next element for a client that has gone.
 
 import { argumentsOf, type GivenArguments, releaseArguments, stringsOf } from "../../base/argument-views.ts";
-import type { Timer } from "../../base/clock.ts";
 import { platform } from "../../platform/platform.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { droppedCommand, RequestParser } from "../../resp/request-parser.ts";
@@ -21,8 +20,8 @@ import { isForGuests } from "./admission.ts";
 import { BacklogPart, type BacklogSource, commandBytes } from "./backlog.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
-import { outageMsMin } from "./client-wait.ts";
 import type { CommandQueue } from "./command-queue.ts";
+import { EndedInput } from "./ended-input.ts";
 import { InputHold } from "./input-hold.ts";
 import { freeInputBytes, type WindowedInput } from "./input-window.ts";
 import { Pace } from "./pace.ts";
@@ -79,7 +78,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
   /** The commands that had arrived before are still dispatched. */
   #isSocketGone = false;
   #closed = false;
-  #outageTimer: Timer | null = null;
+  #endedInput: EndedInput | null = null;
   /** The reply to the command that was dropped for its size. */
   #dropError = "";
   /** The size of the newest command until it is dispatched. */
@@ -152,6 +151,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     if (this.#closed) return;
     // Thousands of requests may be answered in one turn, so the output limit is checked now, and not only at the flush.
     this.messageWritten();
+    this.#endedInput?.replied();
     if (this.#inputWaits) this.#host.processLater(this);
   }
 
@@ -214,13 +214,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     const { clock } = this.#host;
     const { wait, lastActiveAtMs } = this.client;
     const idleMs = platform.idleBeforeEnd(this.fileDescriptor) ?? clock.monotonicMs() - lastActiveAtMs;
-    wait.inputEnded(idleMs);
-    if (idleMs >= outageMsMin) wait.isDelayed = true;
-    else
-      this.#outageTimer = clock.after(outageMsMin - idleMs, () => {
-        wait.isDelayed = true;
-        if (wait.popsForGoneClient) this.close();
-      });
+    this.#endedInput = new EndedInput(clock, wait, idleMs, () => this.close());
   }
 
   /** Goes on with the input as far as possible; replies leave at the end of the turn. */
@@ -511,7 +505,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     this.#isSocketGone = this.#inputEnded = true;
     this.#out.drop();
     this.client.wait.inputEnded(Infinity);
-    this.client.wait.isDisconnected = true;
+    this.client.wait.isDelayed = true;
     this.#host.processLater(this);
   }
 
@@ -527,7 +521,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
   }
 
   #forget(): void {
-    this.#outageTimer?.cancel();
+    this.#endedInput?.stop();
     this.#host.inputWindow.forget(this);
     this.#backlog.end();
     this.#queue.close();

@@ -32,8 +32,8 @@ export class ClientWait {
   blocking: BlockingCall | null = null;
   /** Since its last input, a command has waited for a leader or for the end of a pause, or for `outageMsMin`. */
   isDelayed = false;
-  /** Its socket is gone. */
-  isDisconnected = false;
+  /** It has given up while CLIENT PAUSE held its command, so no further pop of it starts, whether that would block or not. */
+  hasLeftDuringPause = false;
   /** The request that may wait for a key, or that changes what the client may do next. */
   #request: Request | null = null;
   #hasEndedLate = false;
@@ -59,17 +59,13 @@ export class ClientWait {
 
   /** The client has disconnected, and its request would pop an element, which would then be lost. */
   get popsForGoneClient(): boolean {
-    return (this.hasGivenUp || this.isDisconnected) && this.#request?.command.requeue !== undefined;
-  }
-
-  /** The client has ended its input while its commands were held up, so no pop of it may start. */
-  get hasGivenUp(): boolean {
-    return this.#hasEndedLate && this.isDelayed;
+    return this.#hasEndedLate && this.isDelayed && this.#request?.command.requeue !== undefined;
   }
 
   /** The client has ended its input, `idleMs` after its last command. */
   inputEnded(idleMs: number): void {
     this.#hasEndedLate = idleMs > endOfInputMs;
+    this.hasLeftDuringPause ||= this.#hasEndedLate && this.isForPause;
   }
 
   /** The node has taken `request`. */

@@ -233,3 +233,19 @@ test.each(["LPOP jobs", "BLPOP jobs 0"])(
     expect(operator.ask("LLEN jobs")).toEqual(["1"]);
   },
 );
+
+test("a client that has ended its input gets all replies, as long as they keep coming", () => {
+  const { world, whole, leader } = worldOf();
+  world.talk(leader, `RPUSH jobs ${"job ".repeat(80).trim()}`);
+  for (const machine of whole.machines)
+    machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 50, backgroundMsMax: 51, loopMsMax: 51 };
+  const worker = whole.connect(leader.name);
+  let replyCount = 0;
+  for (let left = 40; left > 0; left--)
+    for (const line of ["LPOP jobs", "BLPOP jobs 0"]) worker.send(line.split(" "), () => replyCount++);
+  whole.run(30);
+  const [client] = Array.from(leader.process.server.clients).slice(-1);
+  leader.process.run(() => client.connection.inputEnded());
+  whole.run(10_000);
+  expect(replyCount).toBe(80);
+});

@@ -161,7 +161,8 @@ function matchingNames(names: Iterable<string>, pattern: string, budget: Budget)
   const found: string[] = [];
   for (const name of names) {
     memory.leave(listedTextBytes + name.length);
-    if (!matchesGlob(pattern, name, false, budget)) continue;
+    // As in Redis, no other pattern that has a star matches the empty name.
+    if (pattern !== "*" && !matchesGlob(pattern, name, false, budget)) continue;
     memory.add(listedTextBytes + name.length);
     found.push(name);
   }

@@ -122,6 +122,12 @@ test("CLAIM ends at the first stream whose history is read, also on several shar
   expect(read("{b}2")).toBe(read("{a}2"));
 });
 
+test("KEYS * in a script on several shards finds the key with the empty name", () => {
+  const { world, leader } = worldOf({ shards: 2 });
+  const client = world.talk(leader, "SET {b}1 v", `EVAL "redis.call('SET', '', 'v')" 0`);
+  expect(client.ask(`EVAL "return #redis.call('KEYS', '*')" 0`)).toEqual(["2"]);
+});
+
 test("locks are renewed while a shard's values are on a slow line", () => {
   const { world, whole, network } = worldOf({ shards: 2 });
   const gateway = world.addGateway();

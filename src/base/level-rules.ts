@@ -280,7 +280,7 @@ export const ruleLevels = {
   undoesOperations: 20,
   /** A follower's acknowledgements tell whether its values can move to a tier. */
   reportsTier: 20,
-  /** The sender of a pop that was answered without the log acknowledges the reply, and the client's later writes wait for that. */
+  /** The sender of a pop or a refused write that was answered without the log acknowledges the reply, and the client's later writes wait for that. */
   acknowledgesPops: 20,
   /** An XREADGROUP that finds nothing is no change for WATCH. */
   watchIgnoresPolls: 20,

@@ -455,7 +455,6 @@ class ProxiedClient implements Requester, Recipient {
     if (item.dbIndex >= databaseCount) return this.#answerError(item, errors.databaseOutOfRange);
     const admitted = this.#session.gateway?.admit(item, found) ?? item;
     if (typeof admitted === "string") return this.#answerError(item, admitted);
-    if (found.isWrite && this.#unloggedCount > 0) return false;
     if (this.#session.gateway !== undefined && !this.#mayFollowReads(item, found)) return false;
     // Admission copies it into the log entry.
     this.reply.protocol = item.protocol;
@@ -463,7 +462,10 @@ class ProxiedClient implements Requester, Recipient {
     const logged = wantsLog ? this.#loggedFormOf(item, found) : null;
     const request = logged ?? Request.take(this, found, admitted.args, item.dbIndex);
     const outcome = this.#admit(item, found, request);
-    if (outcome !== null || !submit(this.#options, request)) return (request.release(), outcome === true);
+    // A refusal has no effect, so it need not wait for receipts.
+    const awaitsReceipts = found.isWrite && this.#unloggedCount > 0;
+    if (outcome !== null || awaitsReceipts || !submit(this.#options, request))
+      return (request.release(), outcome === true);
     this.#pop = request.isDeferred ? request : null;
     if (wantsLog && logged === null && this.#session.sender.rules.logsReadsByCost)
       this.#awaitReceipt(item.requestId);
@@ -554,6 +556,7 @@ class ProxiedClient implements Requester, Recipient {
   #answerError(item: ProxyRequest, error: string, refused?: Request): boolean {
     if (pendingHere(this) > 0) return false;
     if (refused !== undefined) this.#sendReport(item.requestId, refused);
+    if (item.term !== 0 && this.#session.sender.rules.acknowledgesPops) this.#awaitReceipt(item.requestId);
     this.reply.error(error);
     this.#respond({ kind: "reply", requestId: item.requestId, bytes: this.reply.takeAll() });
     return true;

@@ -112,6 +112,20 @@ test.each(["follower", "gateway"])(
   },
 );
 
+test("the lost reply of a refused write does not end a connection to a gateway", () => {
+  const { world, whole, leader, network } = worldOf();
+  const host = world.addGateway();
+  const client = world.talk(host, "SET n 0");
+  for (const { disk } of whole.machines) disk.capacityBytes = disk.usedBytes + 10_000;
+  const grow = () => client.ask(`APPEND text ${"x".repeat(1000)}`)[0];
+  for (let left = 200; left > 0 && !grow().startsWith("-"); left--) whole.run(20);
+  network.cut(leader.name, host.name);
+  client.send(`SET other ${"x".repeat(1000)}`, "DEL n");
+  whole.run(50);
+  leader.cutPower();
+  expect(client.ask()).toEqual([expect.stringMatching(/^(OK|-MISCONF)/), "1"]);
+});
+
 test("CLAIM ends at the first stream whose history is read, also on several shards", () => {
   const { world, leader } = worldOf({ shards: 2 });
   const client = world.talk(leader);

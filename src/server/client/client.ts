@@ -101,6 +101,8 @@ export class Client implements ClientPort, QueueOwner, Requester {
   readonly #out: ClientOutput;
   /** The name and arguments of the local command that is running; empty if none is. */
   #running: readonly string[] = noArguments;
+  /** `closeAfterGap` has been called. */
+  #hasGap = false;
 
   constructor(id: number, socket: ClientSocket, host: ClientHost, refusal: string | null = null) {
     this.id = id;
@@ -190,6 +192,13 @@ export class Client implements ClientPort, QueueOwner, Requester {
 
   closeAfterReplies(): void {
     this.connection.closeAfterReplies();
+  }
+
+  closeAfterGap(): void {
+    this.#hasGap = true;
+    this.inbox.subscriber.clear();
+    if (this.wait.isForKeys) this.connection.close();
+    else this.closeAfterReplies();
   }
 
   answerLater(): LaterReply {
@@ -341,6 +350,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
     if (!this.wait.isForKeys) this.account.waits(request);
     this.wait.forKeys();
     this.connection.blocked();
+    if (this.#hasGap) this.connection.close();
   }
 
   get isClosed(): boolean {

@@ -226,6 +226,25 @@ test("locks are kept while the COMMIT is on a slow line", () => {
   expect(client.ask("BITOP AND {a}both {a}large {b}large")).toEqual(["20000"]);
 });
 
+test("a subscriber that has missed a message is disconnected although it is blocked", () => {
+  const { world, whole, leader } = worldOf({ settings: { "log-max-file-size": "1kb" } });
+  const gateway = world.addGateway();
+  const subscriber = world.talk(gateway, "HELLO 3");
+  subscriber.subscribe("news");
+  const heal = world.cut(gateway, whole.machines);
+  world.talk(leader, "PUBLISH news first", `SET text ${"x".repeat(2000)}`);
+  whole.run(2000);
+  for (const machine of whole.machines) machine.kill();
+  for (const machine of whole.machines) machine.start();
+  whole.run(2000);
+  heal();
+  subscriber.send("BLPOP jobs 0");
+  whole.run(5000);
+  world.talk(leader, "PUBLISH news second");
+  whole.run(100);
+  expect([subscriber.takePushes(), subscriber.takeReplies()]).toEqual([[], ["lost"]]);
+});
+
 test("a gateway that resumes its messages gives a new subscriber no older one", () => {
   const { world, whole, leader } = worldOf({ settings: { "periodic-interval": "200" } });
   const subscriber = world.talk(world.addGateway(), "HELLO 3");

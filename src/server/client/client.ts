@@ -428,6 +428,8 @@ export class Client implements ClientPort, QueueOwner, Requester {
     if (!this.queue.isIdle) return this.queue.whenIdle(() => this.takeBack(request));
     this.queue.takeBack(request);
     this.#host.processLater(this.connection);
+    // A connection that is closing processes nothing, and only its flush finds that no reply is left to wait for.
+    this.#host.flushLater(this.connection);
   }
 
   undo(request: Request): readonly string[] {

@@ -245,6 +245,18 @@ test("a subscriber that has missed a message is disconnected although it is bloc
   expect([subscriber.takePushes(), subscriber.takeReplies()]).toEqual([[], ["lost"]]);
 });
 
+test("a connection that is closing is closed when its last request comes back unexecuted", () => {
+  const { world, whole, leader, followers, network } = worldOf();
+  const [{ name, process }] = followers;
+  const client = world.talk({ name }, "SET n 0");
+  network.cut(name, leader.name);
+  client.send("INCR n");
+  whole.run(20);
+  [...process.server.clients].at(-1).closeAfterGap();
+  leader.cutPower();
+  expect(client.ask()).toEqual(["lost"]);
+});
+
 test("a gateway that resumes its messages gives a new subscriber no older one", () => {
   const { world, whole, leader } = worldOf({ settings: { "periodic-interval": "200" } });
   const subscriber = world.talk(world.addGateway(), "HELLO 3");

@@ -26,12 +26,19 @@ const fillers = {
   tdigest: ["tdigest.create", "tdigest.add"],
   suggestion: ["ft.sugadd"],
 };
-const likelyGroups = ["list", "list", "sorted-set", "stream", "string"];
+/** Each seed has one type for which clients can block. */
+const queueGroups = ["list", "list", "sorted-set", "stream"];
 /** Their results are random, or depend on how a node stores a value. */
 const unspecified = new Set(["spop", "object", "restore", "sort", "sort_ro"]);
 /** With several shards, these are documented to differ from one server. */
 const onOneShard = new Set(["swapdb", "dbsize"]);
-const timeoutsMs = [0, 0, 20, 300, 2000, 15_000];
+/** A seed has one of these sets of timeouts. Without the long ones, clients are seldom stuck. */
+const timeoutSetsMs = [
+  [0, 0, 20, 300, 2000, 15_000],
+  [0, 0, 20, 100],
+  [0, 20, 20, 100],
+  [20, 20, 100, 300],
+];
 const sampledCallCount = 300;
 const takingValues = new Set(["rpush", "lpush", "zadd", "xadd", "set", "hset", "sadd"]);
 /** Large requests and replies are counted, held and passed on in other ways than small ones. */
@@ -47,7 +54,7 @@ end`;
 /** Repeating nothing uses up the steps at once. */
 const endlessLoop = "while true do local s = (''):rep(1e8) end";
 
-export const channels = ["news", "alerts"];
+const channels = ["news", "alerts"];
 
 export function isEndless(args: Args): boolean {
   return args[0] === "EVAL" && args[1].includes(endlessLoop);
@@ -59,24 +66,28 @@ export class CallSource {
   readonly seesAllKeys: boolean;
   /** The cluster begins at the previous feature level, which does not undo a script that it stops. */
   readonly isForUpgrade: boolean;
+  /** Those of the last subscriptions that were confirmed. Most messages go there. */
+  #recentChannels = channels;
   readonly #commands;
   readonly #hasShards: boolean;
+  readonly #timeoutsMs: readonly number[];
   #uniqueCount = 0;
   #largeBytesLeft = 0;
 
   constructor(random: SeededRandom, { hasLargeValues, hasShards, isForUpgrade }) {
     this.isForUpgrade = isForUpgrade;
-    const groups = new Set([pick(random, likelyGroups)]);
+    const groups = new Set([pick(random, queueGroups)]);
     for (const group of [...Object.keys(fillers), "generic", "server"])
-      if (chance(random, 10)) groups.add(group);
+      if (chance(random, group === "string" ? 30 : 10)) groups.add(group);
     this.seesAllKeys = groups.has("generic") || groups.has("server");
     const percent = pick(random, [15, 40, 100]);
     this.#hasShards = hasShards;
+    this.#timeoutsMs = pick(random, timeoutSetsMs);
     this.#commands = allCommands.flatMap((command) => {
       const { group, name } = command;
       if (!groups.has(group) || unspecified.has(name) || (hasShards && onOneShard.has(name))) return [];
       if (fillers[group]?.includes(name)) return [command, command];
-      const isLikely = command.findsNothing !== undefined && chance(random, 50);
+      const isLikely = command.findsNothing !== undefined && chance(random, 70);
       return isLikely || (command.scope === "data" && chance(random, percent)) ? [command] : [];
     });
     const draw = this.drawer(random);
@@ -100,7 +111,7 @@ export class CallSource {
         // What these IDs stand for depends on when the command has begun to wait.
         if (args.includes("$") || args.includes("+")) continue;
         const { at, unitMs } = command.timeoutOf(args);
-        return args.with(at, String(pick(random, timeoutsMs) / unitMs));
+        return args.with(at, String(pick(random, this.#timeoutsMs) / unitMs));
       }
     };
   }
@@ -113,8 +124,18 @@ export class CallSource {
     return args.with(at, args.at(at).padEnd(sizeBytes, "."));
   }
 
+  /** A channel to subscribe to, which mostly has never had a subscriber. */
+  channel(random: SeededRandom): string {
+    return chance(random, 30) ? pick(random, channels) : `channel ${++this.#uniqueCount}`;
+  }
+
+  subscribed(channel: string): void {
+    this.#recentChannels = [channel, ...this.#recentChannels.slice(0, 3)];
+  }
+
   publish(random: SeededRandom): Args {
-    return ["PUBLISH", pick(random, channels), `message ${++this.#uniqueCount}`];
+    const channel = pick(random, chance(random, 25) ? channels : this.#recentChannels);
+    return ["PUBLISH", channel, `message ${++this.#uniqueCount}`];
   }
 
   /** A script that runs `calls`, and then returns their replies unless it `loops`. */

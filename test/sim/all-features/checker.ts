@@ -2,7 +2,7 @@
 // the states 0, 1, 2, …. Each connection is followed through them:
 //
 //   a write that took effect   must be next in its connection, and have the specification's reply
-//   any other operation        must have the specification's reply, and no effect, in a state between its request and its reply
+//   any other operation        must have the specification's reply, and no effect, in a state between its arrival and its reply
 //   a message                  must come at the place of its PUBLISH
 //
 // An operation takes the earliest state that fits, which leaves the most states to those behind it.
@@ -84,7 +84,9 @@ export class Checker {
 
   /** Throws at the first thing that is wrong. */
   check(): void {
-    const { causes, connections, keyspaces, writes } = this.#run;
+    const { connections, keyspaces, writes } = this.#run;
+    // At the time 0, a TTL of 2^63 - 1 ms would not overflow.
+    this.#specification.setClock(writes[0]?.clockMs ?? 1);
     for (; this.#state <= writes.length; this.#state++) {
       for (const cursor of this.#cursors.values()) this.#advance(cursor);
       if (this.#state < writes.length) this.#write(writes[this.#state]);
@@ -94,18 +96,8 @@ export class Checker {
     const hasShards = keyspaces.length > 1;
     for (const connection of connections) {
       checkMessages(connection, { ...this.#run, hasShards, published: this.#published });
-      const { endedMs, hasLeft, name, operations, target } = connection;
-      if (endedMs >= this.#run.endMs) checkInvalidations(connection, this.#specification);
-      const fromMs = operations.find(({ reply }) => reply === null)?.sentMs ?? endedMs;
-      if (
-        !hasLeft &&
-        endedMs < Infinity &&
-        !causes.explain("closed connection", connection, [fromMs, endedMs])
-      )
-        this.#fail(
-          this.#cursors.get(connection),
-          `${target} has closed ${name} at ${endedMs} without a cause`,
-        );
+      if (connection.endedMs >= this.#run.endMs) checkInvalidations(connection, this.#specification);
+      this.#checkClosing(connection);
     }
     const [expected, found] = [dataOf([this.#specification.keyspace]), dataOf(keyspaces)];
     for (const name of new Set([...expected.keys(), ...found.keys()])) {
@@ -136,7 +128,7 @@ export class Checker {
     }
     if (place !== undefined && this.#run.writes[place].isHeard) return place < this.#state;
     if (hasUnknownOutcome(operation)) return true;
-    if (this.#hasEndedBefore(sentMs)) return false;
+    if (this.#hasEndedBefore(operation.arrivedMs)) return false;
     if (this.#fits(cursor, operation)) return true;
     if ((this.#run.writes[this.#state]?.execution.atMs ?? Infinity) <= answeredMs) return false;
     return this.#fail(cursor, `no state gives this reply, but ${[...cursor.tried].join(" or ")}`);
@@ -152,7 +144,8 @@ export class Checker {
       return textOf(reply).startsWith(`[${kind}, ${operation.calls[0][1]}, `);
     if (kind === "watch" || kind === "local") return reply.kind !== "error";
     const timeoutMs = timeoutMsOf(operation);
-    if (reply.kind === "nil" && answeredMs - sentMs < (timeoutMs ?? 0) - timeoutSlackMs)
+    const isEarly = reply.kind === "nil" && answeredMs - sentMs < (timeoutMs ?? 0) - timeoutSlackMs;
+    if (isEarly && !this.#run.causes.explain("early timeout", operation, [sentMs, answeredMs]))
       this.#fail(cursor, "a blocked command has timed out too early");
     const isAborted = kind === "transaction" && reply.kind === "nil";
     if (
@@ -231,8 +224,10 @@ export class Checker {
       (!mayBeLost || this.#run.causes.explain("lost element", operation, [atMs, atMs]))
     )
       return;
+    const { endedMs, hasLeft } = operation.connection;
+    const end = `the connection was closed at ${endedMs} by the ${hasLeft ? "client" : "server"}`;
     throw new Error(
-      `what was taken at ${atMs} has reached no client, and was not put back: ${describeOperation(operation)}`,
+      `what was taken at ${atMs} has reached no client, and was not put back; ${end}\n  ${describeOperation(operation)}`,
     );
   }
 
@@ -251,6 +246,16 @@ export class Checker {
     // A key that gets another type wakes no client.
     if (served !== null && !served.startsWith("-WRONGTYPE"))
       this.#fail(cursor, `it is still blocked, although it could be served: ${brief(served, 200)}`);
+  }
+
+  #checkClosing(connection: Connection): void {
+    const { endedMs, hasLeft, name, operations, target } = connection;
+    if (hasLeft || endedMs === Infinity) return;
+    const open = operations.filter(({ reply }) => reply === null);
+    if (this.#run.causes.explain("closed connection", connection, [open[0]?.sentMs ?? endedMs, endedMs]))
+      return;
+    const problem = `${target} has closed ${name} at ${endedMs} without a cause`;
+    throw new Error([problem, ...open.slice(0, shownOperationsMax).map(describeOperation)].join("\n  "));
   }
 
   /** Of the current state. */

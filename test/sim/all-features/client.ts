@@ -7,7 +7,8 @@ import { chance, pick } from "../../differential/generator/values.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
-import { type CallSource, channels } from "./call-source.ts";
+import type { Arrivals } from "./arrivals.ts";
+import type { CallSource } from "./call-source.ts";
 import {
   type Args,
   commandOf,
@@ -27,19 +28,43 @@ export interface Audience {
   readonly world: VirtualWorld;
   readonly source: CallSource;
   readonly parts: Parts;
+  readonly arrivals: Arrivals;
   readonly connections: Connection[];
   /** Those of the writes whose outcome is not known. */
   readonly openSignatures: Set<string>;
+  /** The faults last so many times longer than in the shortest history, and the busy clients are as many times slower. */
+  readonly stretch: number;
   /** Nodes and gateways. */
   targets(): readonly string[];
+  /** Whether that node or gateway knows the current leader of its shard. */
+  hasLeader(target: string): boolean;
   /** The commands with which a connection begins. */
   readonly login: readonly Args[];
   /** No client sends anything, but blocked ones stay blocked. */
   isPaused: boolean;
+  /** While this is above 0, clients add no data, so that the queues become empty. */
+  lullCount: number;
   isStopped: boolean;
 }
 
-const actions = ["command", "transaction", "watch", "script", "publish", "subscribe", "select"] as const;
+const actions = [
+  "command",
+  "pop",
+  "transaction",
+  "watch",
+  "script",
+  "publish",
+  "subscribe",
+  "select",
+] as const;
+/** Many clients do only one or two things. */
+const specialties = [
+  ["subscribe"],
+  ["subscribe", "publish"],
+  ["publish"],
+  ["watch"],
+  ["pop", "command"],
+] as const;
 const openCountMax = 24;
 
 export class Client {
@@ -48,7 +73,7 @@ export class Client {
   /** For what it sends, and for when it does, so that a shorter wait changes no later command. */
   readonly #random: SeededRandom;
   readonly #pace: SeededRandom;
-  readonly #nextCall: () => Args;
+  readonly #draw: () => Args;
   /** Its own mix, in which an action may be missing or repeated. */
   readonly #actions: readonly (typeof actions)[number][];
   readonly #burstMax: number;
@@ -58,6 +83,7 @@ export class Client {
   readonly #leaving: number;
   /** It sends only commands that may find nothing, one at a time. */
   readonly #isWorker: boolean;
+  readonly #prefersBlocking: boolean;
   #socket: VirtualClient;
   #connection: Connection;
   /** Of the node at the other end. */
@@ -71,20 +97,24 @@ export class Client {
   #pop: Args | null = null;
   #dbIndex = 0;
 
-  constructor(name: string, audience: Audience, random: SeededRandom) {
+  /** A client that `isOccasional` mostly has an idle connection, on which a command can arrive at any stage of a fault. */
+  constructor(name: string, audience: Audience, random: SeededRandom, isOccasional: boolean) {
     this.name = name;
     this.#audience = audience;
     this.#random = random;
     this.#pace = new SeededRandom(random.uint32());
-    this.#nextCall = audience.source.drawer(random);
-    this.#isWorker = chance(random, 30);
-    this.#actions = [
-      "command",
-      ...actions.flatMap((action) => Array.from({ length: pick(random, [0, 0, 1, 3]) }, () => action)),
-    ];
-    this.#burstMax = pick(random, [1, 1, 3, 10]);
-    this.#pauseMsMax = pick(random, [10, 40, 40, 300]);
-    this.#patience = pick(random, [100, 100, 70, 20]);
+    this.#draw = audience.source.drawer(random);
+    this.#isWorker = chance(random, isOccasional ? 45 : 25);
+    this.#prefersBlocking = this.#isWorker && chance(random, 80);
+    const mix = actions.flatMap((action) => Array.from({ length: pick(random, [0, 0, 1, 3]) }, () => action));
+    this.#actions = chance(random, isOccasional ? 60 : 20)
+      ? pick(random, specialties)
+      : ["command", "pop", ...mix];
+    this.#burstMax = pick(random, isOccasional ? [1, 1, 2] : [1, 1, 3, 10]);
+    this.#pauseMsMax = isOccasional
+      ? pick(random, [200, 600])
+      : audience.stretch * pick(random, [10, 40, 40, 100]);
+    this.#patience = pick(random, [100, 100, 70, 20, 0]);
     this.#leaving = pick(random, [0, 0, 2]);
   }
 
@@ -146,12 +176,16 @@ export class Client {
       target,
       protocol,
       operations: [],
+      openCount: 0,
       invalidations,
       endedMs: Infinity,
       hasLeft: false,
     };
     connections.push(this.#connection);
     this.#socket = world.connect(target);
+    const { host } = this.#socket;
+    // A kernel resets a closed connection when more bytes arrive.
+    this.#socket.onLateBytes = () => world.network.abandon(host, false);
     this.#process = this.#processOf(target);
     this.#socket.listener = (reply) => (reply === null ? this.#ended() : this.#received(reply));
     this.#subscribed = new Set();
@@ -174,23 +208,33 @@ export class Client {
 
   /** A worker repeats its command for as long as that takes elements or finds none. */
   #sendPop(): void {
-    const reply = this.#connection.operations.at(-1)?.reply;
+    const reply = this.#connection.operations.findLast(({ calls }) => calls[0] === this.#pop)?.reply;
     if (chance(this.#random, reply?.kind === "nil" ? 2 : reply?.kind === "error" ? 100 : 15))
       this.#pop = null;
-    for (let left = 50; left > 0 && this.#pop === null; left--) {
+    for (let left = 100; left > 0 && this.#pop === null; left--) {
       const args = this.#nextCall();
-      if (commandOf(args).findsNothing !== undefined) this.#pop = args;
+      const { findsNothing, waits } = commandOf(args);
+      const suits = !this.#prefersBlocking || left < 20 || waits?.(args) === true;
+      if (findsNothing !== undefined && suits) this.#pop = args;
     }
     if (this.#pop !== null) this.#send("command", [this.#pop]);
+  }
+
+  #nextCall(): Args {
+    let args = this.#draw();
+    for (let left = 50; left > 0 && this.#audience.lullCount > 0 && addsData(args); left--)
+      args = this.#draw();
+    return args;
   }
 
   #do(action: (typeof actions)[number]): void {
     const random = this.#random;
     const { source } = this.#audience;
     if (action === "command") this.#send("command", [this.#nextCall()]);
+    else if (action === "pop") this.#sendPop();
     else if (action === "publish") this.#send("command", [source.publish(random)]);
     else if (action === "script") this.#send("command", [this.#script()]);
-    else if (action === "subscribe") this.#toggleSubscription(pick(random, channels));
+    else if (action === "subscribe") this.#changeSubscription();
     else if (action === "select") this.#select();
     else if (action === "watch" && this.#watch === null) this.#sendWatch();
     else if (this.#send("transaction", this.#planned ?? this.#transactionCalls()) !== null)
@@ -226,7 +270,8 @@ export class Client {
     return calls;
   }
 
-  #toggleSubscription(channel: string): void {
+  #changeSubscription(): void {
+    const channel = pick(this.#random, [...this.#subscribed, this.#audience.source.channel(this.#random)]);
     const wasSubscribed = this.#subscribed.delete(channel);
     if (!wasSubscribed) this.#subscribed.add(channel);
     const kind = wasSubscribed ? "unsubscribe" : "subscribe";
@@ -251,6 +296,7 @@ export class Client {
       sentMs: world.time.nowMs,
       answeredMs: Infinity,
       reply: null,
+      lacksLeader: !this.#audience.hasLeader(this.#connection.target),
     };
     const signatures = signaturesOf(operation);
     if (this.#socket.isOver || signatures.some((each) => openSignatures.has(each))) return null;
@@ -258,7 +304,8 @@ export class Client {
     if (isOptional && !parts.hasNext(this.name, () => describeOperation(operation))) return null;
     for (const signature of signatures) openSignatures.add(signature);
     const sent = kind === "transaction" ? [["MULTI"], ...calls, ["EXEC"]] : calls;
-    this.#open.push({ operation, skippedCount: sent.length - 1 });
+    this.#connection.openCount = this.#open.push({ operation, skippedCount: sent.length - 1 });
+    this.#audience.arrivals.expect(operation, this.#socket);
     for (const args of sent) this.#socket.send(args, null);
     return operation;
   }
@@ -280,12 +327,15 @@ export class Client {
     if (first === undefined) throw new Error(`${connection.name} has not asked for ${textOf(reply)}`);
     if (first.skippedCount-- > 0) return void (first.refusal ??= reply.kind === "error" ? reply : null);
     const { operation } = this.#open.shift();
+    connection.openCount--;
     // EXEC only says that a command was not queued.
     operation.reply = reply.kind === "error" ? (first.refusal ?? reply) : reply;
     operation.answeredMs = nowMs;
+    operation.lacksLeader ||= !this.#audience.hasLeader(connection.target);
     connection.operations.push(operation);
     const mayRunLater = errorOf(operation)?.startsWith("TIMEOUT") === true;
     if (!mayRunLater) for (const signature of signaturesOf(operation)) openSignatures.delete(signature);
+    if (operation.kind === "subscribe") this.#audience.source.subscribed(operation.calls[0][1]);
     // What follows would run as another user, or in another database or protocol.
     if (operation.kind === "local" && reply.kind === "error") this.leave();
   }
@@ -294,4 +344,9 @@ export class Client {
     this.#connection.endedMs = this.#audience.world.time.nowMs;
     this.#connection.operations.push(...this.#open.splice(0).map(({ operation }) => operation));
   }
+}
+
+function addsData(args: Args): boolean {
+  const { findsNothing, flags } = commandOf(args);
+  return flags.includes("denyoom") && findsNothing === undefined;
 }

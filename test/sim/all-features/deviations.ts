@@ -11,12 +11,22 @@ import { type Connection, errorOf, type Operation } from "./operation.ts";
  *   loss        the process has died or hangs
  *   memory      the process, or a node, is short of memory
  *   disk        a node is short of disk space
- *   restart     all nodes of a shard restart at once
+ *   restart     all nodes of a shard restart, without waiting for gateways to catch up
  *   migration   a slot or a prefix is changing its owner
  *   old level   the cluster runs at the previous feature level
+ *   clock       the wall clock of a node jumps
  */
 export type CauseKind =
-  "leading" | "lossy" | "server" | "loss" | "memory" | "disk" | "restart" | "migration" | "old level";
+  | "leading"
+  | "lossy"
+  | "server"
+  | "loss"
+  | "memory"
+  | "disk"
+  | "restart"
+  | "migration"
+  | "old level"
+  | "clock";
 
 export interface Cause {
   readonly kind: CauseKind;
@@ -35,12 +45,12 @@ export const deviations = {
   "closed connection": "a closed connection",
   "failed EXEC": "a failed `EXEC` without a change",
   "lost element": "no element, although its blocked pop has taken one",
-  message: "a message from before its `SUBSCRIBE`, or not one from before its `UNSUBSCRIBE`",
+  message: "a message from before its `SUBSCRIBE`, or not the last ones before its `UNSUBSCRIBE`",
   "overtaken message": "a message after a later one",
   "message out of place": "a message before or after its place among the replies",
 } as const;
 
-export type Deviation = keyof typeof deviations;
+export type Deviation = keyof typeof deviations | "early timeout";
 
 interface Scene {
   readonly operation: Operation | null;
@@ -52,6 +62,8 @@ interface Scene {
   had(kind: CauseKind, host?: string): boolean;
   /** Whether the connection's process has been gone so briefly that no node can know it yet, or went afterwards. */
   readonly isLossUnnoticed: boolean;
+  /** Whether the operation has taken as long as a process waits to catch up with the leader. */
+  readonly hasWaited: boolean;
 }
 
 interface Row {
@@ -145,8 +157,10 @@ export const acceptedDeviations: readonly Row[] = [
   },
   {
     deviation: "message",
-    cause: "A subscription begins or ends while its node or gateway cannot catch up with the leader.",
-    holds: ({ had }) => ["server", "loss", "lossy", "memory"].some((kind) => had(kind)),
+    cause:
+      "At that command, its node or gateway has no leader, or cannot catch up with it within half of `election-timeout`.",
+    holds: ({ had, hasWaited, operation }) =>
+      (hasWaited || operation.lacksLeader) && ["server", "loss", "lossy", "memory"].some((kind) => had(kind)),
   },
   {
     deviation: "overtaken message",
@@ -167,6 +181,11 @@ export const acceptedDeviations: readonly Row[] = [
   },
 ];
 
+/** Redis does these things too, but the specification does not. The manual's table does not list them. */
+const asInRedis: readonly Row[] = [
+  { deviation: "early timeout", cause: "A wall clock jumps ahead.", holds: ({ had }) => had("clock") },
+];
+
 /** Whether it is an error that the specification never gives. */
 export function isDeviating(error: string | null): boolean {
   return (
@@ -183,6 +202,8 @@ export function hasUnknownOutcome(operation: Operation): boolean {
 export interface CauseTimes {
   /** How long a fault may still have effects after it has ended. */
   readonly aftermathMs: number;
+  /** How long a process waits at most to catch up with the leader. */
+  readonly catchUpMs: number;
   /** `leader-wait-timeout` and `proxy-response-timeout` are longer than any fault. */
   readonly isPatient: boolean;
 }
@@ -196,6 +217,10 @@ export class Causes {
 
   constructor(times: CauseTimes) {
     this.#times = times;
+  }
+
+  get aftermathMs(): number {
+    return this.#times.aftermathMs;
   }
 
   begin(kind: CauseKind, host: string, nowMs: number): Cause {
@@ -227,8 +252,11 @@ export class Causes {
         ),
       isPatient: this.#times.isPatient,
       isLossUnnoticed: fromMs <= noticedMs,
+      hasWaited: toMs - fromMs >= this.#times.catchUpMs,
     };
-    const row = acceptedDeviations.find((each) => each.deviation === deviation && each.holds(scene));
+    const row = [...acceptedDeviations, ...asInRedis].find(
+      (each) => each.deviation === deviation && each.holds(scene),
+    );
     if (row !== undefined) this.accepted[deviation] = (this.accepted[deviation] ?? 0) + 1;
     return row !== undefined;
   }

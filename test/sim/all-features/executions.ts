@@ -29,6 +29,8 @@ export interface Execution {
   readonly clockMsOf: () => number;
   /** Its reply if that is an error; otherwise null. Undefined for the calls of a pipeline, of which each may be refused. */
   readonly error: string | null | undefined;
+  /** The command has had an effect, such as a new consumer, and then blocked. Its reply comes from a later state. */
+  readonly hasBlocked?: boolean;
   /** For a step of a cross-shard pipeline: its transaction, and that together with the shard and the step's number there. */
   readonly id?: string;
   readonly step?: string;
@@ -164,7 +166,7 @@ export class LogReplay extends StateMachine {
     else if (command.name === "raft.commit") this.#commit(args, reply);
     else if (command === requeueCommand) this.#add("requeue", [{ args, dbIndex }], reply);
     else if (hasEffect && (command.name === executeName || command.group !== "raft"))
-      this.#add("write", callsOf({ args, dbIndex }), reply);
+      this.#add("write", callsOf({ args, dbIndex }), reply, { hasBlocked: waiterId !== 0 });
     this.#addEnded(part);
     return waiterId;
   }
@@ -207,14 +209,15 @@ export class LogReplay extends StateMachine {
   #addEnded(part: string | null = null): void {
     for (const { call, reply, stepCount } of this.#ended.splice(0)) {
       if (commandOf(call.args).group === "raft" || reply === "*-1\r\n") continue;
-      this.#add("write", [call], reply, part !== null && stepCount > 0 ? `${part} ${stepCount}` : undefined);
+      const servedBy = part !== null && stepCount > 0 ? `${part} ${stepCount}` : undefined;
+      this.#add("write", [call], reply, { servedBy });
     }
   }
 
-  #add(kind: Execution["kind"], calls, reply: string, servedBy?: string): void {
+  #add(kind: Execution["kind"], calls, reply: string, details: Partial<Execution> = {}): void {
     const { clockMs } = this.keyspace;
     const error = reply.startsWith("-") ? reply.slice(1, -2) : null;
-    this.#executions.push({ kind, calls, atMs: this.#atMs, clockMsOf: () => clockMs, error, servedBy });
+    this.#executions.push({ kind, calls, atMs: this.#atMs, clockMsOf: () => clockMs, error, ...details });
   }
 }
 

@@ -2,6 +2,7 @@
 
 import type { SeededRandom } from "../../../src/base/random.ts";
 import type { GatewayWorld } from "../gateways/gateway-world.ts";
+import { runSteps, type Steps } from "../gateways/steps.ts";
 import type { MoveMaker } from "../shards/move-maker.ts";
 import type { Swarm } from "../swarm.ts";
 import type { Audience } from "./client.ts";
@@ -30,6 +31,18 @@ export function beginCause(
   const { time } = world.whole;
   const begun = hosts.map(({ name }) => Object.assign(causes.begin(kind, name, time.nowMs), { noticeMs }));
   return () => begun.forEach((cause) => (cause.toMs = time.nowMs));
+}
+
+/** As `beginCause`. The cause lasts until each gateway hears all nodes again, because only then it knows what none of them has kept. */
+export function beginRestart(context: FaultContext, hosts: readonly { readonly name: string }[]): () => void {
+  const { gateways, whole } = context.world;
+  const end = beginCause(context, "restart", hosts);
+  function* endWhenHeard(): Steps {
+    for (const gateway of gateways)
+      yield () => gateway.serving.gateway.links.watches.values().every((watch) => watch.hearsAllMembers);
+    end();
+  }
+  return () => runSteps(whole, endWhenHeard());
 }
 
 export function recordFault(

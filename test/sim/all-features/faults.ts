@@ -4,13 +4,14 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { featureLevel } from "../../../src/base/version.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
-import { ToleratedFaults, toleratedKinds } from "../gateways/tolerated-faults.ts";
+import { successiveFaults, ToleratedFaults, toleratedKinds } from "../gateways/tolerated-faults.ts";
 import { observerOfSteps } from "../world/step-observer.ts";
-import { beginCause, type FaultContext, recordFault } from "./fault-context.ts";
+import { beginCause, beginRestart, type FaultContext, recordFault } from "./fault-context.ts";
 import { type Family, repeatedFaults } from "./repeated-faults.ts";
 
 /** Links count as idle after 10 s. */
-const idleTimesMs = [3000, 13_000, 13_000];
+const idleTimesMs = [3000, 13_000, 13_000, 13_000, 13_000];
+const lullMs = 1500;
 const restLimitMs = 60_000;
 
 export class Faults {
@@ -30,7 +31,7 @@ export class Faults {
       const context = this.#draw(family.name, family.applies?.(this.#context) === false ? 0 : family.percent);
       if (context !== null) runSteps(whole, this.#repeat(family, context));
     }
-    const idle = this.#draw("idle time", 20);
+    const idle = this.#draw("idle time", 40);
     const frozen = this.#draw("frozen process", idle === null ? 0 : 80);
     const powerCut = this.#draw("power cut of a shard", 10);
     const servers = shards.flatMap((shard, at) => {
@@ -38,9 +39,9 @@ export class Faults {
       return context === null ? [] : serverFaultsOf(shard, context);
     });
     if (this.#context.audience.source.isForUpgrade) upgrade(this.#context, forMs);
-    if (idle !== null || powerCut !== null) whole.run(forMs / 4);
+    if (idle !== null || powerCut !== null) whole.run(2 * this.#context.swarm.electionTimeoutMs);
     if (idle !== null) idleForLong(idle);
-    if (frozen !== null) freeze(frozen, forMs);
+    if (frozen !== null) freeze(frozen);
     if (powerCut !== null) cutPower(powerCut);
     for (const each of servers) each.start();
     whole.run(forMs);
@@ -102,7 +103,11 @@ function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
   const usable = toleratedKinds.filter(
     (kind) => world.gateways.length > 0 || !kind.startsWith("cut-gateway"),
   );
-  const kinds = [pick(random, usable), ...usable.filter(() => chance(random, percent))];
+  const kinds = [
+    pick(random, usable),
+    pick(random, successiveFaults),
+    ...usable.filter(() => chance(random, percent)),
+  ];
   const { time } = world.whole;
   const markMessages =
     (untilMs = time.nowMs + 3 * electionTimeoutMs) =>
@@ -126,6 +131,7 @@ function upgrade(context: FaultContext, forMs: number): void {
   const { shards, whole } = world;
   const endOldLevel = beginCause(context, "old level", [{ name: "" }]);
   whole.run(random.below(forMs / 2));
+  const endRestart = beginRestart(context, whole.machines);
   for (const machine of whole.machines) {
     recordFault(context, "upgrade", [machine]);
     const ends = ["server", "loss"].map((kind) => beginCause(context, kind, [machine]));
@@ -140,6 +146,7 @@ function upgrade(context: FaultContext, forMs: number): void {
   const isRaised = () => shards.every(({ leader }) => leader?.process.node.keyspace.level === featureLevel);
   whole.runUntil("the level is raised", isRaised, restLimitMs);
   endOldLevel();
+  endRestart();
 }
 
 /** Only blocked clients and subscribers are there for a long time. */
@@ -148,6 +155,9 @@ function idleForLong(context: FaultContext): void {
   recordFault(context, "idle", []);
   const { network } = world.whole;
   const { character } = network;
+  audience.lullCount++;
+  world.whole.run(lullMs);
+  audience.lullCount--;
   // A frame that arrives in pieces would wake its link.
   network.character = { ...character, cutEvery: 0 };
   audience.isPaused = true;
@@ -157,15 +167,16 @@ function idleForLong(context: FaultContext): void {
 }
 
 /** A follower or gateway hangs, and never continues. The clients pause until the others have noticed that. */
-function freeze(context: FaultContext, forMs: number): void {
+function freeze(context: FaultContext): void {
   const { audience, random, swarm, world } = context;
   const { gateways, shards, whole } = world;
   // A silent link is closed after two response timeouts, at the next check.
   const noticeMs = 2.5 * swarm.responseTimeoutMs + swarm.electionTimeoutMs / 4;
   const followers = whole.machines.filter((each) => shards.every(({ leader }) => leader !== each));
   const hosts = [...gateways, ...followers];
-  const used = audience.connections.flatMap(({ endedMs, target }) =>
-    hosts.filter(({ name }) => name === target && endedMs === Infinity),
+  // The loss of a process matters most to the clients that wait for it.
+  const used = audience.connections.flatMap(({ endedMs, openCount, target }) =>
+    hosts.filter(({ name }) => name === target && endedMs === Infinity && openCount > 0),
   );
   const victim = pick(random, used.length > 0 ? used : hosts);
   const isGateway = gateways.includes(victim);
@@ -174,9 +185,9 @@ function freeze(context: FaultContext, forMs: number): void {
   if (isGateway) victim.freeze();
   else victim.process.standStill(restLimitMs);
   audience.isPaused = true;
-  whole.run(pick(random, [0, noticeMs, noticeMs]));
+  whole.run(pick(random, [0, noticeMs, noticeMs, noticeMs]));
   audience.isPaused = false;
-  whole.run(forMs / 2);
+  whole.run(4 * swarm.electionTimeoutMs);
   victim.kill();
   victim.start();
   whole.runUntil("it has caught up", () => (isGateway ? victim.isReady : isUp(victim)));
@@ -189,7 +200,8 @@ function cutPower(context: FaultContext): void {
   const shard = pick(random, world.shards);
   const { machines } = shard;
   recordFault(context, "power-cut-of-all", machines);
-  const ends = ["server", "loss", "restart"].map((kind) => beginCause(context, kind, machines));
+  const ends = ["server", "loss"].map((kind) => beginCause(context, kind, machines));
+  ends.push(beginRestart(context, machines));
   for (const machine of machines) machine.cutPower();
   for (const machine of machines) {
     world.whole.run(random.below(swarm.electionTimeoutMs));

@@ -11,6 +11,7 @@ import { describeFailure, type HistoryOptions, resultWithout, type SeedResult } 
 import { randomStream } from "../random-stream.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import { drawSwarm, type Swarm } from "../swarm.ts";
+import { Arrivals } from "./arrivals.ts";
 import { CallSource } from "./call-source.ts";
 import { Checker } from "./checker.ts";
 import { type Audience, Client } from "./client.ts";
@@ -61,8 +62,9 @@ class History {
     this.#random = random;
     do this.#swarm = drawSwarm(random.uint32());
     while (this.#swarm.electionTimeoutMs > electionTimeoutMsMax);
+    if (chance(random, 40)) this.#swarm = withLastingLinks(this.#swarm);
     const { connectionTimeoutMs, electionTimeoutMs, responseTimeoutMs } = this.#swarm;
-    const isPatient = chance(random, 60);
+    const isPatient = chance(random, 70);
     this.#timeouts = isPatient
       ? patientSettings
       : {
@@ -78,7 +80,7 @@ class History {
       hasShards: shards > 1,
       seesAllKeys: source.seesAllKeys,
     });
-    const modes = [{ "follower-mode": "standalone" }, { standalone: "yes" }];
+    const modes = [{ "follower-mode": "standalone" }, { standalone: "yes" }, { standalone: "yes" }];
     const settings = {
       ...this.#swarm.settings,
       ...this.#timeouts,
@@ -88,27 +90,31 @@ class History {
     };
     const hasWitness = chance(random, 20);
     this.#gatewayCount = pick(random, [0, 1, 2, 2]);
-    this.#usesNodes = this.#gatewayCount === 0 || chance(random, 40);
+    this.#usesNodes = this.#gatewayCount === 0 || chance(random, 60);
     this.#world = new GatewayWorld({ seed, shards, hasWitness, settings, traceLinesMax });
     const { whole } = this.#world;
     if (isForUpgrade) for (const machine of whole.machines) machine.featureLevel = featureLevel - 1;
     whole.trace.line("", JSON.stringify({ shards, hasWitness, gateways: this.#gatewayCount, ...settings }));
-    // It knows no transactions, and the specification judges more.
-    whole.network.clientTap = null;
+    // The tap that this replaces knows no transactions, and the specification judges more.
+    const arrivals = (whole.network.clientTap = new Arrivals(whole.time));
     this.#commitTimes = new CommitTimes(whole);
     const aftermathMs = 3 * responseTimeoutMs + 3 * electionTimeoutMs + connectionTimeoutMs;
-    this.#causes = new Causes({ aftermathMs, isPatient });
+    this.#causes = new Causes({ aftermathMs, catchUpMs: electionTimeoutMs / 2, isPatient });
     this.#slots = [...new Set(source.keys.map((key) => keySlot(key)))];
     this.#mover = new MoveMaker(this.#world.shards, this.#newRandom(), this.#slots);
     this.#audience = {
       world: whole,
       source,
       parts,
+      arrivals,
+      stretch: pick(random, [1, 2, 3]),
       connections: [],
       openSignatures: new Set(),
       targets: () => this.#targets(),
+      hasLeader: (target) => this.#hasLeader(target),
       login: this.#features.login,
       isPaused: false,
+      lullCount: 0,
       isStopped: false,
     };
   }
@@ -176,13 +182,24 @@ class History {
     return [...gateways, ...nodes].map(({ name }) => name);
   }
 
+  #hasLeader(target: string): boolean {
+    const { gateways, shards, whole } = this.#world;
+    const gateway = gateways.find(({ name }) => name === target);
+    if (gateway !== undefined) return gateway.serving.gateway.links.homeLink() !== 0;
+    const machine = whole.machine(target);
+    const { leader } = shards.find(({ machines }) => machines.includes(machine));
+    if (leader === undefined || leader.isWitness) return false;
+    return machine.process?.node.member?.raft.leaderId === leader.process.node.nodeId;
+  }
+
   /** Returns when the last clients have left. */
   #live(): number {
     const { shards, whole } = this.#world;
     const random = this.#random;
+    const busyCount = 2 + random.below(5);
     const clients = Array.from(
-      { length: 2 + random.below(6) },
-      (_, at) => new Client(`client ${at + 1}`, this.#audience, this.#newRandom()),
+      { length: busyCount + pick(random, [0, 10, 20, 20]) },
+      (_, at) => new Client(`client ${at + 1}`, this.#audience, this.#newRandom(), at >= busyCount),
     ).filter(({ name }) => this.#audience.parts.has(name));
     const { electionTimeoutMs } = this.#swarm;
     const faults = new Faults({
@@ -196,12 +213,14 @@ class History {
       counts: this.#counts,
     });
     for (const client of clients) client.start();
-    faults.strikeFor(electionTimeoutsOfFaults * electionTimeoutMs);
+    faults.strikeFor(this.#audience.stretch * electionTimeoutsOfFaults * electionTimeoutMs);
     this.#audience.isStopped = true;
     const isAtRest = () => whole.isAtRest && (shards.length === 1 || this.#mover.isIdle);
     // A pipeline may have several commands that block for a long time, so each has its own limit.
     const dueTimes = new Map();
     const stoppedMs = whole.time.nowMs;
+    // A link that has stalled may not have been given up yet.
+    whole.run(this.#causes.aftermathMs);
     // Blocked commands that can be served are served now.
     for (
       let revision = -1;
@@ -250,6 +269,11 @@ class History {
   #newRandom(): SeededRandom {
     return new SeededRandom(this.#random.uint32());
   }
+}
+
+/** With this `response-timeout`, links outlast every stall. */
+function withLastingLinks(swarm: Swarm): Swarm {
+  return { ...swarm, responseTimeoutMs: 1300, settings: { ...swarm.settings, "response-timeout": "1300" } };
 }
 
 /** The tiny windows of the swarm would make a large value take minutes. */

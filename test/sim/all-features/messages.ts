@@ -23,6 +23,8 @@ export interface MessageRun {
 interface Subscription {
   readonly from: Operation;
   to: Operation | null;
+  /** The writes whose messages it has got. */
+  readonly publishers: Operation[];
 }
 
 /** Throws at the first message that is missing or wrong. */
@@ -30,16 +32,20 @@ export function checkMessages(connection: Connection, run: MessageRun): void {
   const { causes, endMs, published } = run;
   const { received, subscriptions } = follow(connection, run);
   for (const { channel, publisher, text } of published)
-    for (const { from, to } of subscriptions) {
+    for (const { from, publishers, to } of subscriptions) {
       if (from.calls[0][1] !== channel || received.has(text) || !precedes(from, publisher)) continue;
+      const later = publishers.find((each) => precedes(publisher, each));
+      if (later !== undefined && !mayOvertake(later, publisher, run))
+        fail("a message is missing before a later one", from, publisher, later);
       // A connection that has ended early may have lost its last messages.
       if (to === null ? connection.endedMs < endMs : to.reply === null || !precedes(publisher, to)) continue;
-      if (to !== null && causes.explain("message", to, [publisher.sentMs, to.answeredMs])) continue;
+      if (to !== null && causes.explain("message", to, [to.sentMs, to.answeredMs])) continue;
       fail("a message is missing", from, publisher, to);
     }
 }
 
-function follow({ operations }: Connection, { causes, hasShards, published }: MessageRun) {
+function follow({ operations }: Connection, run: MessageRun) {
+  const { causes, published } = run;
   const places = new Map(published.map(({ text }, place) => [text, place]));
   const received = new Set<string>();
   const subscriptions: Subscription[] = [];
@@ -49,7 +55,7 @@ function follow({ operations }: Connection, { causes, hasShards, published }: Me
     const [channel, text] = kind === "message" ? calls[0] : calls[0].slice(1);
     const open = subscriptions.find(({ from, to }) => from.calls[0][1] === channel && to === null);
     if (kind === "subscribe" && reply !== null && errorOf(operation) === null)
-      subscriptions.push({ from: operation, to: null });
+      subscriptions.push({ from: operation, to: null, publishers: [] });
     if (kind === "unsubscribe" && open !== undefined) open.to = operation;
     if (kind !== "message") continue;
     if (!places.has(text)) fail("a message was never published", operation);
@@ -58,19 +64,22 @@ function follow({ operations }: Connection, { causes, hasShards, published }: Me
     const { publisher } = published[places.get(text)];
     if (
       precedes(publisher, open.from) &&
-      !causes.explain("message", open.from, [publisher.sentMs, open.from.answeredMs])
+      !causes.explain("message", open.from, [open.from.sentMs, open.from.answeredMs])
     )
       fail("a message is older than the subscription", publisher, open.from, operation);
-    const isOvertaken = places.get(text) < lastPlace;
-    const mayBeOvertaken = () =>
-      !precedes(publisher, published[lastPlace].publisher) ||
-      causes.explain("overtaken message", operation, [publisher.sentMs, publisher.answeredMs]);
-    if (isOvertaken && !(hasShards && mayBeOvertaken()))
+    if (places.get(text) < lastPlace && !mayOvertake(published[lastPlace].publisher, publisher, run))
       fail("a message comes after a later one", publisher, published[lastPlace].publisher, operation);
     received.add(text);
+    open.publishers.push(publisher);
     lastPlace = Math.max(lastPlace, places.get(text));
   }
   return { received, subscriptions };
+}
+
+/** Whether a message of `later` may arrive before one of `earlier`. */
+function mayOvertake(later: Operation, earlier: Operation, { causes, hasShards }: MessageRun): boolean {
+  if (!hasShards || !precedes(earlier, later)) return hasShards;
+  return causes.explain("overtaken message", earlier, [earlier.sentMs, earlier.answeredMs]);
 }
 
 function precedes(one: Operation, other: Operation): boolean {

@@ -24,10 +24,14 @@ export interface Operation {
   /** The WATCH before a transaction. */
   readonly watch: Operation | null;
   readonly sentMs: number;
+  /** When its node or gateway has read its first byte. */
+  arrivedMs?: number;
   /** Infinity while it is open. */
   answeredMs: number;
   /** Null if the connection has ended first. */
   reply: ReplyValue | null;
+  /** Its node or gateway had no leader, or a replaced one, when it was sent or answered. */
+  lacksLeader?: boolean;
 }
 
 export interface Connection {
@@ -37,6 +41,8 @@ export interface Connection {
   readonly protocol: 2 | 3;
   /** In the order of their replies, and then those without one. */
   readonly operations: Operation[];
+  /** How many operations wait for their replies. */
+  openCount: number;
   /** Null without CLIENT TRACKING. Each has its keys, or null for all, and the number of `operations` before it. */
   readonly invalidations: { readonly keys: Args | null; readonly replyCount: number }[] | null;
   /** Infinity while it is open. */

@@ -14,7 +14,7 @@ export interface Family {
 
 const megabyte = 2 ** 20;
 const machineBytes = 512 * megabyte;
-const stallMsMax = 2500;
+const stallsMs = [300, 1000, 2200, 2200];
 
 export const repeatedFaults: readonly Family[] = [
   { name: "migration", percent: 50, applies: ({ world }) => world.shards.length > 1, strike: migrate },
@@ -24,7 +24,8 @@ export const repeatedFaults: readonly Family[] = [
   { name: "slow disks", percent: 15, strike: slowDisks },
   { name: "wrong clock", percent: 10, strike: setClock },
   { name: "leadership transfer", percent: 20, strike: transferLeadership },
-  { name: "stalled gateway", percent: 30, applies: ({ world }) => world.gateways.length > 0, strike: stall },
+  { name: "stalled gateway", percent: 50, applies: ({ world }) => world.gateways.length > 0, strike: stall },
+  { name: "lull", percent: 60, strike: lull },
 ];
 
 function* migrate(context: FaultContext): Steps {
@@ -113,8 +114,10 @@ function* setClock(context: FaultContext): Steps {
   const machine = pick(random, world.whole.machines);
   machine.wallOffsetMs = pick(random, [700, 60_000, 86_400_000]) * (chance(random, 50) ? 1 : -1);
   recordFault(context, "wrong-clock", [machine], `(${machine.wallOffsetMs} ms)`);
+  const end = beginCause(context, "clock", [machine]);
   yield aWhile(context);
   machine.wallOffsetMs = 0;
+  end();
   // The nodes compare their clocks from time to time, so another one that is wrong soon would make it two.
   yield 10 * context.swarm.electionTimeoutMs;
 }
@@ -132,16 +135,28 @@ function* transferLeadership(context: FaultContext): Steps {
   end();
 }
 
-/** All links of a gateway stall, and then deliver what was sent. */
+/** All links of a gateway stall in one direction or in both, and then deliver what was sent. */
 function* stall(context: FaultContext): Steps {
   const { random, world } = context;
   const gateway = pick(random, world.gateways);
-  recordFault(context, "gateway-stalled", [gateway]);
-  const end = beginCause(context, "loss", [gateway]);
-  const heal = world.cut(gateway, world.whole.machines);
-  yield random.below(stallMsMax);
-  heal();
+  const { machines, network } = world.whole;
+  const ways = pick(random, [["in"], ["out"], ["in", "out"]]);
+  recordFault(context, "gateway-stalled", [gateway], `(${ways})`);
+  const end = beginCause(context, "server", [gateway]);
+  const heals = machines.flatMap(({ name }) =>
+    ways.map((way) => (way === "in" ? network.cut(name, gateway.name) : network.cut(gateway.name, name))),
+  );
+  yield pick(random, stallsMs);
+  for (const heal of heals) heal();
   end();
+}
+
+/** Nothing is added for a while, so that pops find nothing and workers block. */
+function* lull(context: FaultContext): Steps {
+  recordFault(context, "lull", []);
+  context.audience.lullCount++;
+  yield aWhile(context);
+  context.audience.lullCount--;
 }
 
 /** The machines of one shard, all machines, or one of them and `others`. */

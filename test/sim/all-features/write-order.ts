@@ -73,6 +73,7 @@ export function writesOf(executions: readonly Execution[], connections: readonly
     const isRefused = isDeviating(errorOf(operation));
     if (
       hasUnknownOutcome(operation) ||
+      write.execution.hasBlocked === true ||
       (write.attempt !== null && (isRefused || operation.reply.kind === "nil"))
     )
       continue;

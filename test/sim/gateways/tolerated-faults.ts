@@ -31,8 +31,8 @@ const linkFaults = ["cut-gateway", "cut-gateway-from-two", "break-link", "tear-l
 const kinds = [...serverFaults, "kill", ...linkFaults, "snapshot"] as const;
 
 /** These have two steps. */
-const successiveFaults = ["depose", "mute-and-kill"] as const;
-export const toleratedKinds = [...kinds, ...successiveFaults, ...successiveFaults] as const;
+export const successiveFaults = ["depose", "mute-and-kill"] as const;
+export const toleratedKinds = [...kinds, ...successiveFaults, "stall-link"] as const;
 
 type Kind = (typeof toleratedKinds)[number];
 
@@ -107,7 +107,7 @@ export class ToleratedFaults {
       }
       case "mute-and-kill": {
         const heals = world.gateways.map(({ name }) => network.cut(victim.name, name));
-        yield random.below(electionTimeoutMs);
+        yield random.below(3 * electionTimeoutMs);
         victim.cutPower();
         for (const heal of heals) heal();
         return yield* restart(victim, forMs);
@@ -138,6 +138,9 @@ export class ToleratedFaults {
         return;
       case "forget-link":
         network.forgetOne(link);
+        return yield forMs;
+      case "stall-link":
+        network.stallOne(...link);
         return yield forMs;
       case "snapshot":
         return this.#snapshot(victim);

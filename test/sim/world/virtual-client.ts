@@ -31,6 +31,10 @@ export class VirtualClient {
   hasLeft = false;
   /** If set, it gets all replies and push messages, and null when the connection ends. */
   listener: Answer | null = null;
+  /** If set, it is called when bytes arrive after `close`. */
+  onLateBytes: (() => void) | null = null;
+  /** How many bytes of requests it has been given. */
+  requestBytes = 0;
 
   constructor(network: VirtualNetwork, host: string, target: string) {
     this.host = host;
@@ -70,6 +74,7 @@ export class VirtualClient {
   }
 
   sendBytes(bytes: Uint8Array): void {
+    this.requestBytes += bytes.length;
     this.#append(bytes);
     this.#send();
   }
@@ -104,7 +109,7 @@ export class VirtualClient {
   }
 
   #received(chunk: Uint8Array): void {
-    if (this.#isOver) return;
+    if (this.#isOver) return this.onLateBytes?.();
     this.#parser.push(new Uint8Array(chunk));
     for (let reply = this.#parser.next(); reply !== null && !this.#isOver; reply = this.#parser.next()) {
       if (this.listener !== null) {

@@ -218,7 +218,7 @@ export class GatewayAssembly {
     this.#hasUsers = true;
     server.access.follow(definitions);
     for (const { access } of early) access.reset();
-    for (const client of closed) if (!client.isClosed && client.access.isLoggedIn) client.closeAfterReplies();
+    for (const client of closed) if (!client.isClosed && client.access.isLoggedIn) client.dismiss();
   }
 
   #makeShutdown(): Shutdown {

@@ -122,8 +122,8 @@ export interface ClientPort {
   reset(): void;
   /** Closes the connection once all replies have been written; what the client sent after this command is dropped. */
   closeAfterReplies(): void;
-  /** The same for a subscriber that has missed a message. It gets no further message, and a blocked command does not delay the closing. */
-  closeAfterGap(): void;
+  /** The same for a client that has missed a message or lost its user. It gets no further message, and a blocked command does not delay the closing. */
+  dismiss(): void;
   /** False inside a transaction, where a command must not block. */
   readonly mayWait: boolean;
   /** Answers with a reply that is already encoded in the client's protocol; the bytes are valid only during the call. */

@@ -101,8 +101,8 @@ export class Client implements ClientPort, QueueOwner, Requester {
   readonly #out: ClientOutput;
   /** The name and arguments of the local command that is running; empty if none is. */
   #running: readonly string[] = noArguments;
-  /** `closeAfterGap` has been called. */
-  #hasGap = false;
+  /** `dismiss` has been called. */
+  #isDismissed = false;
 
   constructor(id: number, socket: ClientSocket, host: ClientHost, refusal: string | null = null) {
     this.id = id;
@@ -194,10 +194,10 @@ export class Client implements ClientPort, QueueOwner, Requester {
     this.connection.closeAfterReplies();
   }
 
-  closeAfterGap(): void {
-    this.#hasGap = true;
+  dismiss(): void {
+    this.#isDismissed = true;
     this.inbox.subscriber.clear();
-    if (this.wait.isForKeys) this.connection.close();
+    if (this.wait.isForOthers) this.connection.close();
     else this.closeAfterReplies();
   }
 
@@ -350,7 +350,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
     if (!this.wait.isForKeys) this.account.waits(request);
     this.wait.forKeys();
     this.connection.blocked();
-    if (this.#hasGap) this.connection.close();
+    if (this.#isDismissed) this.connection.close();
   }
 
   get isClosed(): boolean {

@@ -53,6 +53,6 @@ export function disconnectSubscribers(
   for (const client of clients) {
     const { subscriber } = client.inbox;
     if (subscriptionKinds.some((kind) => subscriber.names(kind).some((name) => isAffected(kind, name))))
-      client.closeAfterGap();
+      client.dismiss();
   }
 }

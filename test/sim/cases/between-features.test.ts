@@ -252,7 +252,7 @@ test("a connection that is closing is closed when its last request comes back un
   network.cut(name, leader.name);
   client.send("INCR n");
   whole.run(20);
-  [...process.server.clients].at(-1).closeAfterGap();
+  [...process.server.clients].at(-1).dismiss();
   leader.cutPower();
   expect(client.ask()).toEqual(["lost"]);
 });

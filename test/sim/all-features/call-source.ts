@@ -36,7 +36,7 @@ const onOneShard = new Set(["swapdb", "dbsize"]);
 const timeoutSetsMs = [
   [0, 0, 20, 300, 2000, 15_000],
   [0, 0, 20, 100],
-  [0, 20, 20, 100],
+  [20, 20, 100],
   [20, 20, 100, 300],
 ];
 const sampledCallCount = 300;
@@ -66,6 +66,8 @@ export class CallSource {
   readonly seesAllKeys: boolean;
   /** The cluster begins at the previous feature level, which does not undo a script that it stops. */
   readonly isForUpgrade: boolean;
+  /** An operator sets `maxmemory` from time to time. */
+  readonly meetsMaxmemory: boolean;
   /** Those of the last subscriptions that were confirmed. Most messages go there. */
   #recentChannels = channels;
   readonly #commands;
@@ -74,7 +76,8 @@ export class CallSource {
   #uniqueCount = 0;
   #largeBytesLeft = 0;
 
-  constructor(random: SeededRandom, { hasLargeValues, hasShards, isForUpgrade }) {
+  constructor(random: SeededRandom, { hasLargeValues, hasShards, isForUpgrade, meetsMaxmemory }) {
+    this.meetsMaxmemory = meetsMaxmemory;
     this.isForUpgrade = isForUpgrade;
     const groups = new Set([pick(random, queueGroups)]);
     for (const group of [...Object.keys(fillers), "generic", "server"])
@@ -139,12 +142,15 @@ export class CallSource {
   }
 
   /** A script that runs `calls`, and then returns their replies unless it `loops`. */
-  script(calls: readonly Args[], declaresKeys: boolean, loops: boolean): Args {
+  script(calls: readonly Args[], { declaresKeys, isInTransaction, loops }): Args {
     const number = ++this.#uniqueCount;
     // A node refuses a script that it has stopped shortly before.
     const end = loops && !this.isForUpgrade ? `local number = ${number} ${endlessLoop}` : "return replies";
     const keys = declaresKeys ? calls.flatMap(keysIn) : [];
     const encoded = calls.flatMap((args) => [String(args.length), ...args]);
-    return ["EVAL", `${callsScript} ${end}`, String(keys.length), ...keys, ...encoded, String(number)];
+    // With these flags, `maxmemory` refuses a whole operation or nothing of it, and a refusal commits nothing.
+    const flags = `allow-cross-slot-keys${isInTransaction || this.#hasShards ? ",allow-oom" : ""}`;
+    const head = this.meetsMaxmemory ? `#!lua flags=${flags}\n` : "";
+    return ["EVAL", `${head}${callsScript} ${end}`, String(keys.length), ...keys, ...encoded, String(number)];
   }
 }

@@ -10,6 +10,7 @@
 import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { type Causes, hasUnknownOutcome, isDeviating } from "./deviations.ts";
+import type { Execution } from "./executions.ts";
 import { checkInvalidations } from "./invalidations.ts";
 import { checkMessages, type Published } from "./messages.ts";
 import {
@@ -21,6 +22,7 @@ import {
   timeoutMsOf,
   commandOf,
 } from "./operation.ts";
+import { checkRevocations, type Revocation } from "./revocations.ts";
 import { dataOf, isSameReply, Specification, type Watched } from "./specification.ts";
 import type { Write } from "./write-order.ts";
 import { type InnerCall } from "../../../src/engine/transactions/codec.ts";
@@ -30,6 +32,7 @@ export interface CheckedRun {
   readonly connections: readonly Connection[];
   readonly writes: readonly Write[];
   readonly causes: Causes;
+  readonly revocations: readonly Revocation[];
   /** Of the shards, at the end. */
   readonly keyspaces: readonly Keyspace[];
   /** When the clients that were still blocked have left. */
@@ -97,6 +100,7 @@ export class Checker {
     for (const connection of connections) {
       checkMessages(connection, { ...this.#run, hasShards, published: this.#published });
       if (connection.endedMs >= this.#run.endMs) checkInvalidations(connection, this.#specification);
+      checkRevocations(connection, { ...this.#run, published: this.#published });
       this.#checkClosing(connection);
     }
     const [expected, found] = [dataOf([this.#specification.keyspace]), dataOf(keyspaces)];
@@ -185,6 +189,7 @@ export class Checker {
     const specification = this.#specification;
     specification.setClock(write.clockMs);
     if (execution.kind === "requeue") this.#requeue(execution.calls[0]);
+    if (execution.kind === "eviction") this.#evict(execution);
     if (operation === null) return;
     const cursor = this.#cursors.get(operation.connection);
     if (isHeard && cursor.connection.operations[cursor.at] !== operation)
@@ -213,6 +218,12 @@ export class Checker {
     );
     if (at < 0) throw new Error(`${args.join(" ")} puts back what no client has missed`);
     this.#taken.splice(at, 1);
+    this.#specification.call(args, dbIndex);
+  }
+
+  #evict({ atMs, calls: [{ args, dbIndex }] }: Execution): void {
+    if (!this.#run.causes.had("eviction", [atMs, atMs]))
+      throw new Error(`at ${atMs}, an eviction has no cause: ${args.join(" ")}`);
     this.#specification.call(args, dbIndex);
   }
 

@@ -22,6 +22,7 @@ import {
   describeOperation,
 } from "./operation.ts";
 import type { Parts } from "./parts.ts";
+import type { Revocation } from "./revocations.ts";
 
 /** What all clients of a history share. */
 export interface Audience {
@@ -29,6 +30,7 @@ export interface Audience {
   readonly source: CallSource;
   readonly parts: Parts;
   readonly arrivals: Arrivals;
+  readonly clients: Client[];
   readonly connections: Connection[];
   /** Those of the writes whose outcome is not known. */
   readonly openSignatures: Set<string>;
@@ -40,10 +42,11 @@ export interface Audience {
   hasLeader(target: string): boolean;
   /** The commands with which a connection begins. */
   readonly login: readonly Args[];
+  readonly revocations: Revocation[];
   /** No client sends anything, but blocked ones stay blocked. */
   isPaused: boolean;
-  /** While this is above 0, clients add no data, so that the queues become empty. */
-  lullCount: number;
+  /** The nodes and gateways on which only workers send commands. */
+  readonly quietTargets: Set<string>;
   isStopped: boolean;
 }
 
@@ -64,8 +67,10 @@ const specialties = [
   ["publish"],
   ["watch"],
   ["pop", "command"],
+  ["pop", "publish"],
 ] as const;
 const openCountMax = 24;
+const rushCount = 4;
 
 export class Client {
   readonly name: string;
@@ -73,7 +78,7 @@ export class Client {
   /** For what it sends, and for when it does, so that a shorter wait changes no later command. */
   readonly #random: SeededRandom;
   readonly #pace: SeededRandom;
-  readonly #draw: () => Args;
+  readonly #nextCall: () => Args;
   /** Its own mix, in which an action may be missing or repeated. */
   readonly #actions: readonly (typeof actions)[number][];
   readonly #burstMax: number;
@@ -103,18 +108,18 @@ export class Client {
     this.#audience = audience;
     this.#random = random;
     this.#pace = new SeededRandom(random.uint32());
-    this.#draw = audience.source.drawer(random);
-    this.#isWorker = chance(random, isOccasional ? 45 : 25);
-    this.#prefersBlocking = this.#isWorker && chance(random, 80);
+    this.#nextCall = audience.source.drawer(random);
+    this.#isWorker = chance(random, isOccasional ? 35 : 25);
+    this.#prefersBlocking = chance(random, this.#isWorker ? 85 : 15);
     const mix = actions.flatMap((action) => Array.from({ length: pick(random, [0, 0, 1, 3]) }, () => action));
     this.#actions = chance(random, isOccasional ? 60 : 20)
       ? pick(random, specialties)
       : ["command", "pop", ...mix];
     this.#burstMax = pick(random, isOccasional ? [1, 1, 2] : [1, 1, 3, 10]);
     this.#pauseMsMax = isOccasional
-      ? pick(random, [200, 600])
-      : audience.stretch * pick(random, [10, 40, 40, 100]);
-    this.#patience = pick(random, [100, 100, 70, 20, 0]);
+      ? pick(random, [400, 1500])
+      : audience.stretch * pick(random, [15, 40, 60, 150]);
+    this.#patience = pick(random, [100, 70, 0, 0]);
     this.#leaving = pick(random, [0, 0, 2]);
   }
 
@@ -133,6 +138,23 @@ export class Client {
     if (this.#process !== this.#processOf(this.#connection.target)) this.leave();
   }
 
+  /** The keys of the pop that it repeats. */
+  get polledKeys(): Args {
+    return this.#pop === null ? [] : keysIn(this.#pop);
+  }
+
+  /** Sends a command besides its own ones. False if it is waiting for a reply, or cannot send that command now. */
+  sendIfIdle(args: Args): boolean {
+    return this.#open.length === 0 && this.#dbIndex === 0 && this.#send("command", [args]) !== null;
+  }
+
+  /** Acts a few more times within `withinMs`, whatever its pauses are. */
+  rush(withinMs: number): void {
+    const act = () => this.#socket.isOver || this.#mustWait() || this.#act();
+    for (let left = rushCount; left > 0; left--)
+      this.#audience.world.time.after(this.#pace.below(withinMs), act);
+  }
+
   leave(): void {
     if (this.#connection.endedMs < Infinity) return;
     this.#connection.hasLeft = true;
@@ -145,7 +167,7 @@ export class Client {
     while (!audience.isStopped) {
       this.#connect();
       while (!audience.isStopped && !this.#socket.isOver) {
-        if (!audience.isPaused) this.#act();
+        this.#act();
         do {
           yield 1 + random.below(this.#pauseMsMax);
           this.checkConnection();
@@ -201,7 +223,10 @@ export class Client {
   }
 
   #act(): void {
-    if (this.#isWorker) return this.#sendPop();
+    const { isPaused, isStopped, quietTargets } = this.#audience;
+    if (isPaused || isStopped) return;
+    if (this.#isWorker) return this.#open.length === 0 ? this.#sendPop() : undefined;
+    if (quietTargets.has(this.#connection.target)) return;
     for (let left = 1 + this.#random.below(this.#burstMax); left > 0; left--)
       this.#do(pick(this.#random, this.#actions));
   }
@@ -214,17 +239,10 @@ export class Client {
     for (let left = 100; left > 0 && this.#pop === null; left--) {
       const args = this.#nextCall();
       const { findsNothing, waits } = commandOf(args);
-      const suits = !this.#prefersBlocking || left < 20 || waits?.(args) === true;
+      const suits = left < 20 || (waits?.(args) === true) === this.#prefersBlocking;
       if (findsNothing !== undefined && suits) this.#pop = args;
     }
     if (this.#pop !== null) this.#send("command", [this.#pop]);
-  }
-
-  #nextCall(): Args {
-    let args = this.#draw();
-    for (let left = 50; left > 0 && this.#audience.lullCount > 0 && addsData(args); left--)
-      args = this.#draw();
-    return args;
   }
 
   #do(action: (typeof actions)[number]): void {
@@ -233,7 +251,7 @@ export class Client {
     if (action === "command") this.#send("command", [this.#nextCall()]);
     else if (action === "pop") this.#sendPop();
     else if (action === "publish") this.#send("command", [source.publish(random)]);
-    else if (action === "script") this.#send("command", [this.#script()]);
+    else if (action === "script") this.#send("command", [this.#script(false)]);
     else if (action === "subscribe") this.#changeSubscription();
     else if (action === "select") this.#select();
     else if (action === "watch" && this.#watch === null) this.#sendWatch();
@@ -250,12 +268,13 @@ export class Client {
   }
 
   #transactionCalls(): Args[] {
-    return [...this.#innerCalls("no_multi"), ...(chance(this.#random, 15) ? [this.#script()] : [])];
+    return [...this.#innerCalls("no_multi"), ...(chance(this.#random, 15) ? [this.#script(true)] : [])];
   }
 
-  #script(): Args {
+  #script(isInTransaction: boolean): Args {
     const random = this.#random;
-    return this.#audience.source.script(this.#innerCalls("noscript"), chance(random, 70), chance(random, 5));
+    const form = { declaresKeys: chance(random, 70), loops: chance(random, 5), isInTransaction };
+    return this.#audience.source.script(this.#innerCalls("noscript"), form);
   }
 
   #innerCalls(excludedFlag: string): Args[] {
@@ -344,9 +363,4 @@ export class Client {
     this.#connection.endedMs = this.#audience.world.time.nowMs;
     this.#connection.operations.push(...this.#open.splice(0).map(({ operation }) => operation));
   }
-}
-
-function addsData(args: Args): boolean {
-  const { findsNothing, flags } = commandOf(args);
-  return flags.includes("denyoom") && findsNothing === undefined;
 }

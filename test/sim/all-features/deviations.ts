@@ -15,6 +15,9 @@ import { type Connection, errorOf, type Operation } from "./operation.ts";
  *   migration   a slot or a prefix is changing its owner
  *   old level   the cluster runs at the previous feature level
  *   clock       the wall clock of a node jumps
+ *   maxmemory   `maxmemory` is set, and no key may be evicted
+ *   eviction    `maxmemory` is set with a policy that evicts
+ *   revocation  the clients' user is deleted
  */
 export type CauseKind =
   | "leading"
@@ -26,7 +29,10 @@ export type CauseKind =
   | "restart"
   | "migration"
   | "old level"
-  | "clock";
+  | "clock"
+  | "maxmemory"
+  | "eviction"
+  | "revocation";
 
 export interface Cause {
   readonly kind: CauseKind;
@@ -75,6 +81,7 @@ interface Row {
 const outOfMemory = /^(EXECABORT .*)?OOM /;
 const outOfSpace = /^(EXECABORT .*)?MISCONF /;
 const outage = /^(EXECABORT .*)?(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN) /;
+const notLoggedIn = /^(EXECABORT .*)?(NOPERM|NOAUTH|WRONGPASS) /;
 const givenUpRead = /^ERR Two leaders were lost/;
 const stoppedScript = /^(EXECABORT .*)?ERR (Script stopped after \d+ steps|This script was stopped at)/;
 
@@ -184,13 +191,30 @@ export const acceptedDeviations: readonly Row[] = [
 /** Redis does these things too, but the specification does not. The manual's table does not list them. */
 const asInRedis: readonly Row[] = [
   { deviation: "early timeout", cause: "A wall clock jumps ahead.", holds: ({ had }) => had("clock") },
+  {
+    deviation: "error",
+    cause: "The data exceed `maxmemory`, and no key may be evicted.",
+    holds: ({ error, had }) => outOfMemory.test(error) && (had("maxmemory") || had("eviction")),
+  },
+  {
+    deviation: "error",
+    cause: "The client's user is deleted.",
+    holds: ({ error, had }) => notLoggedIn.test(error) && had("revocation"),
+  },
+  {
+    deviation: "closed connection",
+    cause: "The client's user is deleted.",
+    holds: ({ had }) => had("revocation"),
+  },
 ];
 
 /** Whether it is an error that the specification never gives. */
 export function isDeviating(error: string | null): boolean {
   return (
     error !== null &&
-    [outOfMemory, outOfSpace, outage, stoppedScript, givenUpRead].some((pattern) => pattern.test(error))
+    [outOfMemory, outOfSpace, outage, stoppedScript, givenUpRead, notLoggedIn].some((pattern) =>
+      pattern.test(error),
+    )
   );
 }
 
@@ -229,6 +253,12 @@ export class Causes {
     return cause;
   }
 
+  /** Whether there was such a cause within `[fromMs, toMs]`, or shortly before. */
+  had(kind: CauseKind, [fromMs, toMs]: readonly number[], host?: string): boolean {
+    const isThen = (cause: Cause): boolean => cause.fromMs <= toMs && cause.toMs + this.aftermathMs >= fromMs;
+    return this.#all.some((cause) => isOf(cause, kind, host) && isThen(cause));
+  }
+
   /** Whether a row accepts a deviation of the connection within `[fromMs, toMs]`. */
   explain(deviation: Deviation, of: Operation | Connection, [fromMs, toMs]: readonly number[]): boolean {
     const operation = "connection" in of ? of : null;
@@ -246,10 +276,7 @@ export class Causes {
       connection,
       error: (operation && errorOf(operation)) ?? "",
       isOnGateway: connection.target.startsWith("g"),
-      had: (kind, host) =>
-        this.#all.some(
-          (cause) => isOf(cause, kind, host) && cause.fromMs <= toMs && cause.toMs + aftermathMs >= fromMs,
-        ),
+      had: (kind, host) => this.had(kind, [fromMs, toMs], host),
       isPatient: this.#times.isPatient,
       isLossUnnoticed: fromMs <= noticedMs,
       hasWaited: toMs - fromMs >= this.#times.catchUpMs,

@@ -2,6 +2,7 @@
 // moment at which its entry was first committed. A cross-shard transaction takes effect at its COMMIT, and a blocked command when it is served.
 
 import { byteStringOf } from "../../../src/base/byte-strings.ts";
+import { evictCommand } from "../../../src/commands/server/eviction.ts";
 import { requeueCommand } from "../../../src/commands/waiting/requeue.ts";
 import { readyCommand } from "../../../src/commands/waiting/reservations.ts";
 import { decoded } from "../../../src/coordination/cross-shard/session.ts";
@@ -21,7 +22,7 @@ import { commandOf, commands } from "./operation.ts";
 
 /** Something that a shard has done to its data. Only a `write` has been sent by clients. */
 export interface Execution {
-  readonly kind: "write" | "requeue" | "expiry";
+  readonly kind: "write" | "requeue" | "expiry" | "eviction";
   readonly calls: readonly InnerCall[];
   /** In the world's time. */
   readonly atMs: number;
@@ -152,6 +153,9 @@ export class LogReplay extends StateMachine {
   override run(call: Call): number {
     const { revision } = this.keyspace;
     this.stepCount = 0;
+    const storedKeys = () =>
+      call.args.slice(2).filter((key) => this.keyspace.db(call.dbIndex).peekStored(key) !== undefined);
+    const evictable = call.command === evictCommand ? new Set(storedKeys()) : null;
     const waiterId = super.run(call, this.#reply);
     const reply = byteStringOf(this.#reply.takeAll());
     const { command, dbIndex } = call;
@@ -164,6 +168,12 @@ export class LogReplay extends StateMachine {
     if (waiterId !== 0) this.#blocked.set(waiterId, { args, dbIndex });
     if (command.name === "raft.prepare") this.#prepare(args);
     else if (command.name === "raft.commit") this.#commit(args, reply);
+    else if (evictable !== null && hasEffect)
+      this.#add(
+        "eviction",
+        [{ args: ["DEL", ...evictable.difference(new Set(storedKeys()))], dbIndex }],
+        reply,
+      );
     else if (command === requeueCommand) this.#add("requeue", [{ args, dbIndex }], reply);
     else if (hasEffect && (command.name === executeName || command.group !== "raft"))
       this.#add("write", callsOf({ args, dbIndex }), reply, { hasBlocked: waiterId !== 0 });

@@ -5,6 +5,8 @@ import type { GatewayWorld } from "../gateways/gateway-world.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
 import type { MoveMaker } from "../shards/move-maker.ts";
 import type { Swarm } from "../swarm.ts";
+import type { Supervisor } from "../world/supervisor.ts";
+import type { VirtualMachine } from "../world/virtual-machine.ts";
 import type { Audience } from "./client.ts";
 import type { CauseKind, Causes } from "./deviations.ts";
 
@@ -17,6 +19,8 @@ export interface FaultContext {
   readonly slots: readonly number[];
   readonly random: SeededRandom;
   readonly swarm: Swarm;
+  /** For the machines whose processes may exit because of their disks. */
+  readonly supervisors: Map<VirtualMachine, Supervisor>;
   /** Faults by kind, to which these are added. */
   readonly counts: Record<string, number>;
 }
@@ -53,4 +57,14 @@ export function recordFault(
 ): void {
   counts[kind] = (counts[kind] ?? 0) + 1;
   world.whole.trace.event(hosts.map(({ name }) => name).join(), `fault: ${kind} ${detail}`);
+}
+
+/** How long a fault lasts, in milliseconds. */
+export function aWhile({ random, swarm }: FaultContext): number {
+  return random.below(3 * swarm.electionTimeoutMs);
+}
+
+/** The first moments of a fault are the most telling, so all clients are active in them. */
+export function rush({ audience, swarm }: FaultContext): void {
+  for (const client of audience.clients) client.rush(swarm.electionTimeoutMs);
 }

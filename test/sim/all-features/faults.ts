@@ -6,12 +6,12 @@ import { chance, pick } from "../../differential/generator/values.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
 import { successiveFaults, ToleratedFaults, toleratedKinds } from "../gateways/tolerated-faults.ts";
 import { observerOfSteps } from "../world/step-observer.ts";
-import { beginCause, beginRestart, type FaultContext, recordFault } from "./fault-context.ts";
+import { beginCause, beginRestart, type FaultContext, recordFault, rush } from "./fault-context.ts";
 import { type Family, repeatedFaults } from "./repeated-faults.ts";
+import { storm } from "./storm.ts";
 
 /** Links count as idle after 10 s. */
 const idleTimesMs = [3000, 13_000, 13_000, 13_000, 13_000];
-const lullMs = 1500;
 const restLimitMs = 60_000;
 
 export class Faults {
@@ -46,9 +46,16 @@ export class Faults {
     for (const each of servers) each.start();
     whole.run(forMs);
     for (const each of servers) each.stop();
+    const stormy = this.#draw("storm", 30);
+    this.#isStriking = stormy !== null;
+    whole.runUntil(
+      "the faults of the servers are over",
+      () => servers.every((each) => each.isOver),
+      restLimitMs,
+    );
+    if (stormy !== null) storm(stormy);
     this.#isStriking = false;
-    const isOver = () => this.#runningCount === 0 && servers.every((each) => each.isOver);
-    whole.runUntil("the faults are over", isOver, restLimitMs);
+    whole.runUntil("the faults are over", () => this.#runningCount === 0, restLimitMs);
   }
 
   /** Null if the seed leaves that family out. */
@@ -93,21 +100,26 @@ export class Faults {
 }
 
 function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
-  const { counts, random, swarm, world } = context;
+  const { audience, counts, random, swarm, world } = context;
   const { electionTimeoutMs } = swarm;
+  const isCalm = chance(random, 70);
   const struck = (name: string, isLost: boolean) => {
     const ends = ["server", ...(isLost ? ["loss"] : [])].map((kind) => beginCause(context, kind, [{ name }]));
-    return () => ends.forEach((end) => end());
+    // After a calm, the victim gets only pops, so that no write holds them up.
+    for (const target of audience.targets()) if (target !== name) audience.quietTargets.delete(target);
+    rush(context);
+    return () => {
+      audience.quietTargets.delete(name);
+      for (const end of ends) end();
+    };
   };
   const percent = pick(random, [15, 40, 100]);
   const usable = toleratedKinds.filter(
     (kind) => world.gateways.length > 0 || !kind.startsWith("cut-gateway"),
   );
-  const kinds = [
-    pick(random, usable),
-    pick(random, successiveFaults),
-    ...usable.filter(() => chance(random, percent)),
-  ];
+  const chosen = [pick(random, usable), ...usable.filter(() => chance(random, percent))];
+  // Half of the faults have two steps, which the others would seldom bring about by chance.
+  const kinds = chosen.flatMap((kind) => [kind, pick(random, successiveFaults)]);
   const { time } = world.whole;
   const markMessages =
     (untilMs = time.nowMs + 3 * electionTimeoutMs) =>
@@ -120,9 +132,22 @@ function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
     electionTimeoutMs,
     counts,
     kinds,
+    prepare: isCalm ? () => calmDown(context) : undefined,
     struck,
     markMessages,
   });
+}
+
+/** Makes all processes quiet, so that what follows meets empty queues and idle connections. */
+function* calmDown({ audience, swarm }: FaultContext): Steps {
+  const { clients } = audience;
+  const { electionTimeoutMs } = swarm;
+  for (const target of audience.targets()) audience.quietTargets.add(target);
+  yield electionTimeoutMs / 4;
+  // Workers alone do not empty a list whose elements they move in a circle.
+  const keys = new Set(clients.flatMap(({ polledKeys }) => polledKeys));
+  if (keys.size > 0) clients.some((client) => client.sendIfIdle(["DEL", ...keys]));
+  yield electionTimeoutMs / 2;
 }
 
 /** The nodes are restarted in turn with the newest version, and their shards then raise the feature level. */
@@ -155,11 +180,11 @@ function idleForLong(context: FaultContext): void {
   recordFault(context, "idle", []);
   const { network } = world.whole;
   const { character } = network;
-  audience.lullCount++;
-  world.whole.run(lullMs);
-  audience.lullCount--;
-  // A frame that arrives in pieces would wake its link.
-  network.character = { ...character, cutEvery: 0 };
+  runSteps(world.whole, calmDown(context));
+  world.whole.run(context.swarm.electionTimeoutMs);
+  rush(context);
+  world.whole.run(2 * context.swarm.electionTimeoutMs);
+  audience.quietTargets.clear();
   audience.isPaused = true;
   world.whole.run(pick(random, idleTimesMs));
   network.character = character;
@@ -187,6 +212,7 @@ function freeze(context: FaultContext): void {
   audience.isPaused = true;
   whole.run(pick(random, [0, noticeMs, noticeMs, noticeMs]));
   audience.isPaused = false;
+  rush(context);
   whole.run(4 * swarm.electionTimeoutMs);
   victim.kill();
   victim.start();

@@ -12,6 +12,8 @@ import type { Parts } from "./parts.ts";
 /** Its streams are keys that the specification does not have. */
 export const feedName = "the-feed";
 export const tierBudgets = ["0", "1", "1", "1", "300", "2kb"];
+export const userName = "app";
+export const userDefinition = `ACL SETUSER ${userName} reset on >secret %R~* %W~* &* +@all -debug`.split(" ");
 
 export class Features {
   readonly hasTier: boolean;
@@ -28,9 +30,8 @@ export class Features {
     this.#random = random;
     this.hasTier = draw("tier", 25);
     this.settings = draw("notifications", 20) ? { "notify-keyspace-events": "KEA" } : {};
-    this.login = draw("user", 25) ? [["AUTH", "app", "secret"]] : [];
-    if (this.login.length > 0)
-      this.#setUp.push(["ACL", "SETUSER", "app", "on", ">secret", "%R~*", "%W~*", "&*", "+@all", "-debug"]);
+    this.login = draw("user", 25) ? [["AUTH", userName, "secret"]] : [];
+    if (this.login.length > 0) this.#setUp.push(userDefinition);
     if (draw("change feed", seesAllKeys ? 0 : 25))
       this.#setUp.push(["CHANGEFEED", "CREATE", feedName, "MAXLEN", "10", ...pick(random, [[], ["VALUES"]])]);
     if (draw("search index", 20)) this.#setUp.push("FT.CREATE index ON HASH SCHEMA a TEXT b TAG".split(" "));

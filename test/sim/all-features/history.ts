@@ -6,7 +6,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { featureLevel } from "../../../src/base/version.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import { withTinyPages } from "../../support/tiny-pages.ts";
-import { GatewayWorld } from "../gateways/gateway-world.ts";
+import { GatewayWorld, type GatewayWorldOptions } from "../gateways/gateway-world.ts";
 import { describeFailure, type HistoryOptions, resultWithout, type SeedResult } from "../history.ts";
 import { randomStream } from "../random-stream.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
@@ -17,6 +17,7 @@ import { Checker } from "./checker.ts";
 import { type Audience, Client } from "./client.ts";
 import { Causes, hasUnknownOutcome } from "./deviations.ts";
 import { CommitTimes, executionsOf, recordingPipelines } from "./executions.ts";
+import type { FaultContext } from "./fault-context.ts";
 import { Faults } from "./faults.ts";
 import { Features } from "./features.ts";
 import { Parts } from "./parts.ts";
@@ -55,6 +56,7 @@ class History {
   /** Clients connect to nodes too. */
   readonly #usesNodes: boolean;
   readonly #counts: Record<string, number> = {};
+  readonly #supervisors: FaultContext["supervisors"] = new Map();
 
   constructor(seed: number, traceLinesMax: number, parts: Parts) {
     const random = randomStream(seed, "all-features");
@@ -75,7 +77,13 @@ class History {
     const hasLargeValues = chance(random, 15) && parts.has("large values");
     if (hasLargeValues) this.#swarm = forLargeValues(this.#swarm);
     const isForUpgrade = chance(random, 12) && parts.has("upgrade");
-    const source = new CallSource(random, { hasShards: shards > 1, hasLargeValues, isForUpgrade });
+    const meetsMaxmemory = chance(random, 20) && !isForUpgrade;
+    const source = new CallSource(random, {
+      hasShards: shards > 1,
+      hasLargeValues,
+      isForUpgrade,
+      meetsMaxmemory,
+    });
     this.#features = new Features(this.#newRandom(), parts, {
       hasShards: shards > 1,
       seesAllKeys: source.seesAllKeys,
@@ -91,7 +99,14 @@ class History {
     const hasWitness = chance(random, 20);
     this.#gatewayCount = pick(random, [0, 1, 2, 2]);
     this.#usesNodes = this.#gatewayCount === 0 || chance(random, 60);
-    this.#world = new GatewayWorld({ seed, shards, hasWitness, settings, traceLinesMax });
+    this.#world = new GatewayWorld({
+      seed,
+      shards,
+      hasWitness,
+      settings,
+      traceLinesMax,
+      failed: this.#failed,
+    });
     const { whole } = this.#world;
     if (isForUpgrade) for (const machine of whole.machines) machine.featureLevel = featureLevel - 1;
     whole.trace.line("", JSON.stringify({ shards, hasWitness, gateways: this.#gatewayCount, ...settings }));
@@ -108,13 +123,15 @@ class History {
       parts,
       arrivals,
       stretch: pick(random, [1, 2, 3]),
+      clients: [],
       connections: [],
       openSignatures: new Set(),
       targets: () => this.#targets(),
       hasLeader: (target) => this.#hasLeader(target),
       login: this.#features.login,
+      revocations: [],
       isPaused: false,
-      lullCount: 0,
+      quietTargets: new Set(),
       isStopped: false,
     };
   }
@@ -182,6 +199,12 @@ class History {
     return [...gateways, ...nodes].map(({ name }) => name);
   }
 
+  readonly #failed: GatewayWorldOptions["failed"] = (machine, error) => {
+    const supervisor = this.#supervisors.get(machine);
+    if (supervisor === undefined) throw error;
+    supervisor.failed(machine, error);
+  };
+
   #hasLeader(target: string): boolean {
     const { gateways, shards, whole } = this.#world;
     const gateway = gateways.find(({ name }) => name === target);
@@ -196,9 +219,9 @@ class History {
   #live(): number {
     const { shards, whole } = this.#world;
     const random = this.#random;
-    const busyCount = 2 + random.below(5);
+    const busyCount = 2 + random.below(4);
     const clients = Array.from(
-      { length: busyCount + pick(random, [0, 10, 20, 20]) },
+      { length: busyCount + pick(random, [0, 15, 30, 30]) },
       (_, at) => new Client(`client ${at + 1}`, this.#audience, this.#newRandom(), at >= busyCount),
     ).filter(({ name }) => this.#audience.parts.has(name));
     const { electionTimeoutMs } = this.#swarm;
@@ -210,8 +233,10 @@ class History {
       slots: this.#slots,
       random: this.#newRandom(),
       swarm: this.#swarm,
+      supervisors: this.#supervisors,
       counts: this.#counts,
     });
+    this.#audience.clients.push(...clients);
     for (const client of clients) client.start();
     faults.strikeFor(this.#audience.stretch * electionTimeoutsOfFaults * electionTimeoutMs);
     this.#audience.isStopped = true;
@@ -260,10 +285,10 @@ class History {
 
   #check(pipelines, endMs: number): void {
     const causes = this.#causes;
-    const { connections } = this.#audience;
+    const { connections, revocations } = this.#audience;
     const writes = writesOf(executionsOf(this.#world.whole, this.#commitTimes, pipelines), connections);
     this.#counts["writes"] = writes.length;
-    new Checker({ connections, writes, causes, keyspaces: this.#keyspaces, endMs }).check();
+    new Checker({ connections, writes, causes, revocations, keyspaces: this.#keyspaces, endMs }).check();
   }
 
   #newRandom(): SeededRandom {

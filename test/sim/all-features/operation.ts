@@ -93,15 +93,22 @@ export function timeoutMsOf({ calls, kind }: Pick<Operation, "calls" | "kind">):
   return Number(calls[0][at]) * unitMs || Infinity;
 }
 
-/** The text of its error reply; null if it has another reply, or none. In a transaction that only reads, each command can get OOM. */
+/**
+ * The text of its error reply; null if it has another reply, or none. In a transaction that only reads, each command can get OOM. In a
+ * transaction or script whose user has just been deleted, each call is denied.
+ */
 export function errorOf(operation: Operation): string | null {
   const { kind, reply } = operation;
   if (reply?.kind === "error") return reply.text;
-  const refused =
-    kind === "transaction"
-      ? reply?.items?.find((item) => item.kind === "error" && item.text.startsWith("OOM "))
-      : null;
-  return refused != null && signaturesOf(operation).length === 0 ? refused.text : null;
+  if (reply !== null && isDenied(reply)) return "NOPERM for all calls";
+  const items = kind === "transaction" ? (reply?.items ?? []) : [];
+  const refused = items.find((item) => item.kind === "error" && item.text.startsWith("OOM "));
+  return refused !== undefined && signaturesOf(operation).length === 0 ? refused.text : null;
+}
+
+function isDenied(reply: ReplyValue): boolean {
+  if (reply.kind === "error") return /^(NOPERM|ERR ACL failure in script)/.test(reply.text);
+  return reply.kind === "array" && reply.items.length > 0 && reply.items.every(isDenied);
 }
 
 export function describeOperation(operation: Operation): string {

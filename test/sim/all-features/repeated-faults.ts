@@ -2,7 +2,8 @@
 
 import { chance, pick } from "../../differential/generator/values.ts";
 import type { Steps } from "../gateways/steps.ts";
-import { beginCause, type FaultContext, recordFault } from "./fault-context.ts";
+import { aWhile, beginCause, type FaultContext, recordFault } from "./fault-context.ts";
+import { limitMemory, revokeUser } from "./operator-changes.ts";
 
 export interface Family {
   readonly name: string;
@@ -25,7 +26,18 @@ export const repeatedFaults: readonly Family[] = [
   { name: "wrong clock", percent: 10, strike: setClock },
   { name: "leadership transfer", percent: 20, strike: transferLeadership },
   { name: "stalled gateway", percent: 50, applies: ({ world }) => world.gateways.length > 0, strike: stall },
-  { name: "lull", percent: 60, strike: lull },
+  {
+    name: "maxmemory",
+    percent: 100,
+    applies: ({ audience }) => audience.source.meetsMaxmemory,
+    strike: limitMemory,
+  },
+  {
+    name: "revocation",
+    percent: 50,
+    applies: isRevocable,
+    strike: revokeUser,
+  },
 ];
 
 function* migrate(context: FaultContext): Steps {
@@ -65,6 +77,11 @@ function* pinPrefix(context: FaultContext): Steps {
 /** At the previous feature level, a limit leaves half of an operation. */
 function undoesOperations({ audience }: FaultContext): boolean {
   return !audience.source.isForUpgrade;
+}
+
+/** On several shards, a script whose calls are all denied still commits, and the checker would take that for a write. */
+function isRevocable({ audience, world }: FaultContext): boolean {
+  return audience.login.length > 0 && world.shards.length === 1;
 }
 
 /** Another program leaves so little that data, or also requests and replies, are refused. */
@@ -151,20 +168,8 @@ function* stall(context: FaultContext): Steps {
   end();
 }
 
-/** Nothing is added for a while, so that pops find nothing and workers block. */
-function* lull(context: FaultContext): Steps {
-  recordFault(context, "lull", []);
-  context.audience.lullCount++;
-  yield aWhile(context);
-  context.audience.lullCount--;
-}
-
 /** The machines of one shard, all machines, or one of them and `others`. */
 function someHosts({ random, world: { shards, whole } }: FaultContext, others) {
   const one = pick(random, [...whole.machines, ...others]);
   return pick(random, [pick(random, shards).machines, whole.machines, [one]]);
-}
-
-function aWhile({ random, swarm }: FaultContext): number {
-  return random.below(3 * swarm.electionTimeoutMs);
 }

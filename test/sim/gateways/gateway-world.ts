@@ -9,7 +9,7 @@ import { Talk } from "../cases/talk.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { type Settings, virtualPort } from "../world/virtual-process.ts";
-import { VirtualWorld } from "../world/virtual-world.ts";
+import { VirtualWorld, type WorldOptions } from "../world/virtual-world.ts";
 import { VirtualGateway } from "./virtual-gateway.ts";
 
 export interface GatewayWorldOptions {
@@ -24,6 +24,7 @@ export interface GatewayWorldOptions {
   readonly traceLinesMax?: number;
   /** As in `WorldOptions`. */
   readonly isWatched?: boolean;
+  readonly failed?: WorldOptions["failed"];
 }
 
 export interface GatewayOptions {
@@ -70,6 +71,7 @@ export class GatewayWorld {
           machines,
           within: { world: whole, prefix },
           settings,
+          failed: options.failed,
           settingsOf: (name) => (hasWitness && name === `${prefix}n${machines}` ? { role: "witness" } : {}),
         }),
     );

@@ -21,6 +21,8 @@ export interface ToleratedFaultsOptions {
   readonly kinds?: readonly Kind[];
   /** Faults by kind, to which these are added. */
   readonly counts: Record<string, number>;
+  /** Runs before each fault. */
+  readonly prepare?: () => Steps;
   /** Is called when a fault begins, and its result when the shard has caught up. `isLost`: the server's clients lose it. */
   readonly struck?: (host: string, isLost: boolean) => () => void;
 }
@@ -62,6 +64,7 @@ export class ToleratedFaults {
       const memories = this.#memories();
       yield random.below(electionTimeoutMs);
       if (!this.#isStriking) break;
+      yield* this.#options.prepare?.() ?? [];
       const victim = (random.below(3) > 0 ? shard.leader : undefined) ?? this.#pick(shard.machines);
       const kind = this.#pick(this.#options.kinds ?? kinds);
       // The gateway then depends on the third server.
@@ -101,13 +104,16 @@ export class ToleratedFaults {
         return yield forMs;
       case "depose": {
         // It continues as the leader of an old term, and does not hear of the new one.
-        const heal = world.cut(victim, peers);
-        victim.process!.standStill(3 * electionTimeoutMs);
-        return yield* lasting(3 * electionTimeoutMs + 2 * forMs, heal);
+        const heal = world.cut(victim, random.below(3) === 0 ? peers : [...peers, ...world.gateways]);
+        victim.process!.standStill(3 * electionTimeoutMs + forMs);
+        return yield* lasting(4 * electionTimeoutMs + 2 * forMs, heal);
       }
       case "mute-and-kill": {
-        const heals = world.gateways.map(({ name }) => network.cut(victim.name, name));
-        yield random.below(3 * electionTimeoutMs);
+        // The gateways would otherwise hear the victim through its peers.
+        const heals = [victim, ...peers].flatMap((from) =>
+          world.gateways.map(({ name }) => network.cut(from.name, name)),
+        );
+        yield electionTimeoutMs / 2 + random.below(electionTimeoutMs);
         victim.cutPower();
         for (const heal of heals) heal();
         return yield* restart(victim, forMs);

@@ -1,0 +1,43 @@
+// Once the deletion of a user is acknowledged, a connection that had logged in before gets no newer data or messages, none of its later
+// writes takes effect, and it is closed.
+
+import { hasUnknownOutcome } from "./deviations.ts";
+import type { Published } from "./messages.ts";
+import { type Connection, describeOperation, errorOf, type Operation } from "./operation.ts";
+import type { Write } from "./write-order.ts";
+
+/** An `ACL DELUSER` of the clients' user. */
+export interface Revocation {
+  readonly sentMs: number;
+  readonly answeredMs: number;
+}
+
+export interface RevokingRun {
+  /** Oldest first. */
+  readonly revocations: readonly Revocation[];
+  readonly writes: readonly Write[];
+  readonly published: readonly Published[];
+  readonly endMs: number;
+}
+
+/** Throws at the first thing that a deleted user has got. */
+export function checkRevocations(connection: Connection, run: RevokingRun): void {
+  const { endedMs, name, operations } = connection;
+  const [login] = operations;
+  if (login?.reply?.kind !== "simple") return;
+  const revokedMs = run.revocations.find(({ sentMs }) => login.answeredMs < sentMs)?.answeredMs;
+  if (revokedMs === undefined) return;
+  const isLate = ({ sentMs }: Operation): boolean => sentMs > revokedMs;
+  const isServed = (operation: Operation): boolean => {
+    const { calls, kind } = operation;
+    if (kind === "message") return isLate(run.published.find(({ text }) => text === calls[0][1]).publisher);
+    const isOnData = kind === "command" || kind === "transaction";
+    return isOnData && isLate(operation) && !hasUnknownOutcome(operation) && errorOf(operation) === null;
+  };
+  const served =
+    operations.find(isServed) ??
+    run.writes.find(({ operation }) => operation?.connection === connection && isLate(operation))?.operation;
+  if (served !== undefined)
+    throw new Error(`a user that was deleted at ${revokedMs} is served: ${describeOperation(served)}`);
+  if (endedMs >= run.endMs) throw new Error(`a user that was deleted at ${revokedMs} keeps ${name}`);
+}

@@ -52,7 +52,7 @@ export const deviations = {
   "failed EXEC": "a failed `EXEC` without a change",
   "lost element": "no element, although its blocked pop has taken one",
   message: "a message from before its `SUBSCRIBE`, or not the last ones before its `UNSUBSCRIBE`",
-  "overtaken message": "a message after a later one",
+  "overtaken message": "a message after a later one, or after a later change of subscriptions",
   "message out of place": "a message before or after its place among the replies",
 } as const;
 
@@ -118,8 +118,8 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "closed connection",
     cause:
-      "A failure outlasts `leader-wait-timeout` or `proxy-response-timeout`, and the outcome of a write is unknown.",
-    holds: ({ had, isPatient }) => !isPatient && had("server"),
+      "A failure or a lost packet outlasts `leader-wait-timeout` or `proxy-response-timeout`, and the outcome of a write is unknown.",
+    holds: ({ had, isPatient }) => !isPatient && (had("server") || had("lossy")),
   },
   {
     deviation: "error",
@@ -184,7 +184,9 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "lost element",
     cause: "The client, its node or its gateway has gone while the reply was on its way, or just before.",
-    holds: ({ isLossUnnoticed }) => isLossUnnoticed,
+    // A pop that was logged before its node died may be committed only after an outage, when no process knows its client.
+    holds: ({ connection, had, isLossUnnoticed }) =>
+      isLossUnnoticed || (had("restart") && had("loss", connection.target)),
   },
 ];
 

@@ -40,6 +40,7 @@ export function checkMessages(connection: Connection, run: MessageRun): void {
       // A connection that has ended early may have lost its last messages.
       if (to === null ? connection.endedMs < endMs : to.reply === null || !precedes(publisher, to)) continue;
       if (to !== null && causes.explain("message", to, [to.sentMs, to.answeredMs])) continue;
+      if (to !== null && mayBeLate(publisher, run)) continue;
       fail("a message is missing", from, publisher, to);
     }
 }
@@ -64,6 +65,7 @@ function follow({ operations }: Connection, run: MessageRun) {
     const { publisher } = published[places.get(text)];
     if (
       precedes(publisher, open.from) &&
+      !mayBeLate(publisher, run) &&
       !causes.explain("message", open.from, [open.from.sentMs, open.from.answeredMs])
     )
       fail("a message is older than the subscription", publisher, open.from, operation);
@@ -77,9 +79,15 @@ function follow({ operations }: Connection, run: MessageRun) {
 }
 
 /** Whether a message of `later` may arrive before one of `earlier`. */
-function mayOvertake(later: Operation, earlier: Operation, { causes, hasShards }: MessageRun): boolean {
-  if (!hasShards || !precedes(earlier, later)) return hasShards;
-  return causes.explain("overtaken message", earlier, [earlier.sentMs, earlier.answeredMs]);
+function mayOvertake(later: Operation, earlier: Operation, run: MessageRun): boolean {
+  return run.hasShards && (!precedes(earlier, later) || mayBeLate(earlier, run));
+}
+
+/** Whether its messages may have reached another shard only after its reply. */
+function mayBeLate(publisher: Operation, { causes, hasShards }: MessageRun): boolean {
+  return (
+    hasShards && causes.explain("overtaken message", publisher, [publisher.sentMs, publisher.answeredMs])
+  );
 }
 
 function precedes(one: Operation, other: Operation): boolean {

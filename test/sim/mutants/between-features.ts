@@ -7,6 +7,31 @@ function mutant(name: string, summary: string, ...edits: readonly Edit[]): Mutan
 }
 
 export const betweenFeatures: readonly Mutant[] = [
+  mutant("worker-on-idle-link", "the loss of a blocked client's process is noticed late on an idle link", {
+    file: "forwarding/proxy-target.ts",
+    find: "if (clients.hasOpenRequests) sender.wake();",
+    replace: "",
+  }),
+  mutant(
+    "subscription-confirmed-early",
+    "a gateway confirms SUBSCRIBE after a second, although no node has heard of it",
+    {
+      file: "gateway/streamed-changes.ts",
+      find: "for (const done of waiting) clock.endOfTurn(done);\n    };",
+      replace:
+        "for (const done of waiting.splice(0)) clock.endOfTurn(done);\n    };\n    clock.after(confirmMsMax, release);",
+    },
+  ),
+  mutant("unsubscribe-passes-message", "UNSUBSCRIBE on a follower does not wait for earlier messages", {
+    file: "server/client/catch-up-waits.ts",
+    find: "(!isUnsubscribing || client.inbox.subscriber.isActive)",
+    replace: "!isUnsubscribing",
+  }),
+  mutant("seen-time-fails-exec", "the seen-time of a consumer that has found nothing is a change for WATCH", {
+    file: "commands/streams/seen-times.ts",
+    find: "changeUnwatched(keyspace, db, entry);",
+    replace: "db.changed(entry);",
+  }),
   mutant("stopped-script-stays", "an operation that a limit stops keeps its earlier writes", {
     file: "engine/slots/attempt-runner.ts",
     find: "if (isKept || keyspace.savepoint === null) this.keep();",

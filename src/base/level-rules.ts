@@ -292,6 +292,8 @@ export const ruleLevels = {
   tellsAddresses: 20,
   /** A shard tells the others the addresses of its witnesses, to which they send gossip if no data node answers. */
   gossipsWitnessAddresses: 20,
+  /** `KEYS *` in a script on several shards finds the key with the empty name. */
+  listsEmptyName: 20,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

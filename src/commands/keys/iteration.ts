@@ -3,7 +3,6 @@
 // SCAN's cursor is a position in the order of creation (`Database.scan`): good on every node and for as long as one likes,
 // and a scan returns each key once. Redis promises no more than that the keys there throughout are returned.
 
-import type { Budget } from "../../base/budget.ts";
 import { matchesGlob } from "../../base/glob.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { stagedCount } from "../../keyspace/staging-upkeep.ts";
@@ -43,7 +42,7 @@ const keys = dataCommand({
     const pattern = args[1] ?? "";
     const view = context.part?.allShards;
     if (view !== undefined) {
-      const found = matchingNames(view.namesIn(context.db), pattern, context.budget);
+      const found = matchingNames(view.namesIn(context.db), pattern, context);
       return answerTexts(context.reply, view.isOrdered ? found.sort() : found);
     }
     const covers = slotsOfPart(context);
@@ -156,13 +155,15 @@ const dbsize = dataCommand({
 
 export const iterationCommands: readonly Command[] = [keys, scan, randomkey, dbsize];
 
-function matchingNames(names: Iterable<string>, pattern: string, budget: Budget): string[] {
+function matchingNames(names: Iterable<string>, pattern: string, context: DataContext): string[] {
+  const { budget, keyspace } = context;
+  // As in Redis, no other pattern that has a star matches the empty name.
+  const matchesAll = pattern === "*" && keyspace.rules.listsEmptyName;
   const memory = new WorkingMemory(budget);
   const found: string[] = [];
   for (const name of names) {
     memory.leave(listedTextBytes + name.length);
-    // As in Redis, no other pattern that has a star matches the empty name.
-    if (pattern !== "*" && !matchesGlob(pattern, name, false, budget)) continue;
+    if (!matchesAll && !matchesGlob(pattern, name, false, budget)) continue;
     memory.add(listedTextBytes + name.length);
     found.push(name);
   }

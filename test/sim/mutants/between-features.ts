@@ -7,6 +7,12 @@ function mutant(name: string, summary: string, ...edits: readonly Edit[]): Mutan
 }
 
 export const betweenFeatures: readonly Mutant[] = [
+  mutant("pop-blocks-unconfirmed", "a leader that has been replaced times out a pop by its old state", {
+    file: "node/replica/deferred-pops.ts",
+    find: "    const pop = new DeferredPop(request, keys);\n",
+    replace:
+      "    const pop = new DeferredPop(request, keys);\n    if (command.waits?.(args) === true) pop.round = 0;\n",
+  }),
   mutant("worker-on-idle-link", "the loss of a blocked client's process is noticed late on an idle link", {
     file: "forwarding/proxy-target.ts",
     find: "if (clients.hasOpenRequests) sender.wake();",
@@ -31,6 +37,11 @@ export const betweenFeatures: readonly Mutant[] = [
     file: "commands/streams/seen-times.ts",
     find: "changeUnwatched(keyspace, db, entry);",
     replace: "db.changed(entry);",
+  }),
+  mutant("empty-pop-not-acknowledged", "a write passes an empty pop whose reply no replica keeps", {
+    file: "forwarding/proxy-target.ts",
+    find: "request.isDeferred && this.#session.sender.rules.acknowledgesPops",
+    replace: "request.isDeferred && request.forwardedId < 0",
   }),
   mutant("stopped-script-stays", "an operation that a limit stops keeps its earlier writes", {
     file: "engine/slots/attempt-runner.ts",

@@ -57,8 +57,8 @@ export const gateways: readonly Mutant[] = [
   }),
   ofReads("write-passes-unlogged-read", "a leader runs a write behind a read that it has not logged", {
     file: "forwarding/proxy-target.ts",
-    find: "if (found.isWrite && this.#unloggedCount > 0) return false;",
-    replace: "",
+    find: "found.isWrite && this.#unloggedCount > 0;",
+    replace: "false;",
   }),
   lasting(
     "timeout-despite-progress",

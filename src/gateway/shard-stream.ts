@@ -79,6 +79,8 @@ export class ShardStream {
     const source = link === 0 ? 0 : ([link, ...openLinks].find((each) => !this.#lacking.has(each)) ?? 0);
     if (link !== 0 && source === 0 && !this.#awaitsMember()) return this.#skipGap();
     for (const told of this.#told.keys()) if (told !== link && told !== source) this.#told.delete(told);
+    // A node that is not told of new subscriptions would pass over their messages.
+    if (source === 0) this.#stopMessages();
     for (const each of [link, source])
       if (each !== 0 && this.#told.get(each) !== term) this.#tellAll(each, term);
     if (source !== 0 && source !== this.#messages?.link)

@@ -433,7 +433,7 @@ export class Server implements ServerPort, ClientHost {
     for (const client of [...this.#clients.values()]) {
       if (client.access.follow() && client.inbox.mayListen()) continue;
       // It may be the one that did it, and is owed an answer.
-      if (client.outputBytes > 0) client.closeAfterReplies();
+      if (client.outputBytes > 0) client.dismiss();
       else client.connection.close();
     }
   }

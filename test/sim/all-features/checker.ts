@@ -7,6 +7,7 @@
 //
 // An operation takes the earliest state that fits, which leaves the most states to those behind it.
 
+import { featureLevel } from "../../../src/base/version.ts";
 import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { type Causes, hasUnknownOutcome, isDeviating } from "./deviations.ts";
@@ -197,10 +198,13 @@ export class Checker {
         cursor,
         `no state before a later write gives this reply, but ${[...cursor.tried].join(" or ")}; that write is ${describeOperation(operation)}`,
       );
+    // The previous level does not undo an operation that a limit stops.
+    specification.keyspace.level = execution.level;
     const expected =
       attempt === null || isHeard
         ? specification.run(operation, this.#watchedBy(operation, "last"))
         : specification.call(attempt, operation.dbIndex);
+    specification.keyspace.level = featureLevel;
     for (const [channel, text] of specification.published)
       this.#published.push({ channel, text, publisher: operation });
     if (!isHeard && attempt !== null && expected.kind !== "nil" && expected.kind !== "error")
@@ -252,11 +256,18 @@ export class Checker {
     if (cursor.at < operations.length) this.#fail(cursor, "it has no place in any state");
     const open = operations.find(({ reply }) => reply === null);
     if (open === undefined || endedMs !== this.#run.endMs) return;
+    // No replica may know its outcome then, and its connection is closed after `leader-wait-timeout`.
+    if (this.#run.causes.had("restart", [open.sentMs, endedMs]) && this.#isInDoubt(open)) return;
     cursor.at = operations.indexOf(open);
     const served = this.#specification.differenceTo({ kind: "nil" }, open, []);
     // A key that gets another type wakes no client.
     if (served !== null && !served.startsWith("-WRONGTYPE"))
       this.#fail(cursor, `it is still blocked, although it could be served: ${brief(served, 200)}`);
+  }
+
+  /** A command that has not blocked has ended at its first attempt, but the client has not heard of that. */
+  #isInDoubt(operation: Operation): boolean {
+    return this.#specification.differenceTo({ kind: "nil" }, operation, [])?.startsWith("-") === true;
   }
 
   #checkClosing(connection: Connection): void {

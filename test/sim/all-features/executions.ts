@@ -24,6 +24,8 @@ import { commandOf, commands } from "./operation.ts";
 export interface Execution {
   readonly kind: "write" | "requeue" | "expiry" | "eviction";
   readonly calls: readonly InnerCall[];
+  /** The feature level at which it has run. */
+  readonly level: number;
   /** In the world's time. */
   readonly atMs: number;
   /** The time at which it has run. A pipeline's is known only when all logs have been replayed. */
@@ -196,7 +198,7 @@ export class LogReplay extends StateMachine {
     this.#prepared.set(id, null);
     const { atMs, triedCount } = endings.get(this.keyspace.shard.id);
     const steps = this.#pipelines.get(id);
-    const common = { kind: "write", atMs: this.#atMs } as const;
+    const common = { kind: "write", atMs: this.#atMs, level: this.keyspace.level } as const;
     if (steps === undefined)
       this.#executions.push({ ...common, calls: checked, clockMsOf: () => atMs, error: null });
     const counts = new Map<string, number>();
@@ -225,9 +227,17 @@ export class LogReplay extends StateMachine {
   }
 
   #add(kind: Execution["kind"], calls, reply: string, details: Partial<Execution> = {}): void {
-    const { clockMs } = this.keyspace;
+    const { clockMs, level } = this.keyspace;
     const error = reply.startsWith("-") ? reply.slice(1, -2) : null;
-    this.#executions.push({ kind, calls, atMs: this.#atMs, clockMsOf: () => clockMs, error, ...details });
+    this.#executions.push({
+      kind,
+      calls,
+      level,
+      atMs: this.#atMs,
+      clockMsOf: () => clockMs,
+      error,
+      ...details,
+    });
   }
 }
 

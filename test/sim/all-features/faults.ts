@@ -12,6 +12,7 @@ import { storm } from "./storm.ts";
 
 /** Links count as idle after 10 s. */
 const idleTimesMs = [3000, 13_000, 13_000, 13_000, 13_000];
+const electionTimeoutsOfRestart = 8;
 const restLimitMs = 60_000;
 
 export class Faults {
@@ -83,6 +84,16 @@ export class Faults {
     const context = this.#context;
     const { shards, whole } = context.world;
     const seen = new Map();
+    // Nodes that load snapshots one after the other lose as much as by a restart of all.
+    const forgotAtMs = new Map();
+    const forgot = (machine) => {
+      const { nowMs } = whole.time;
+      const all = shards.find(({ machines }) => machines.includes(machine))?.machines ?? [];
+      const sinceMs = nowMs - electionTimeoutsOfRestart * context.swarm.electionTimeoutMs;
+      forgotAtMs.set(machine, nowMs);
+      if (all.every((each) => each.isWitness || forgotAtMs.get(each) >= sinceMs))
+        beginRestart(context, all)();
+    };
     const stepped = (machine) => {
       const { leading, member } = machine.process.node;
       const restoredIndex = member?.blocked.kept.restoredIndex;
@@ -90,6 +101,7 @@ export class Faults {
       const now = { ...before, leading, restoredIndex };
       if (restoredIndex !== before.restoredIndex || (before.leading && !leading))
         beginCause(context, "server", [machine])();
+      if (restoredIndex !== before.restoredIndex) forgot(machine);
       if (!leading) now.end?.();
       if (leading !== before.leading)
         now.end = leading && shards.length === 1 ? beginCause(context, "leading", [machine]) : undefined;

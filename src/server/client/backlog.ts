@@ -33,6 +33,8 @@ const commandCounts = { min: 1024, max: 16_384 } as const;
 export const commandBytes = 1024;
 /** A command counts once more for so many of its bytes, which are copied about twice. */
 const weightBytes = 512;
+/** The input window limits what a connection has beyond this. */
+const weighedBytesMax = 1024 * 1024;
 /** The limit can still grow if a round trip takes half as long. */
 const periodMs = 500;
 const inputBytesMin = 2 * 1024 * 1024;
@@ -70,9 +72,13 @@ export class Backlog {
   }
 
   get commandsMax(): number {
-    const fittingCount = (this.#memory.spareBytes * shares.commands) / commandBytes;
     const answeredCount = Math.max(this.#answeredCount, this.#earlierAnsweredCount);
-    return Math.max(commandCounts.min, Math.min(commandCounts.max, fittingCount, answeredCount));
+    return Math.max(commandCounts.min, Math.min(commandCounts.max, this.fittingCount, answeredCount));
+  }
+
+  /** How many commands their share of the memory holds. */
+  get fittingCount(): number {
+    return Math.max(commandCounts.min, (this.#memory.spareBytes * shares.commands) / commandBytes);
   }
 
   addCommands(count: number): void {
@@ -174,14 +180,20 @@ export class BacklogPart {
     const commandCount = weightedCountOf(queue);
     const { commandsMax } = backlog;
     const totalCount = backlog.commandCount - this.#commandCount + commandCount;
-    // Those that came first may have more than their shares.
-    const hasShare = commandCount * (backlog.busyCount + 1) < commandsMax && totalCount < 2 * commandsMax;
-    return totalCount < commandsMax || hasShare;
+    if (totalCount < commandsMax) return true;
+    // Those that came first may have more than their shares, so the sum needs a limit of its own.
+    return commandCount * (backlog.busyCount + 1) < commandsMax && totalCount < 2 * backlog.fittingCount;
   }
 
   /** `queue` is null while the client is blocked. `bytes` is the size of the requests that need no help from the client or from others. */
   update(queue: UnderWay | null, bytes: number): void {
     if (!this.#hasEnded) this.#record(queue === null ? 0 : weightedCountOf(queue), bytes);
+  }
+
+  /** To be called before further commands start, which would hide how many were answered. */
+  countAnswered(queue: UnderWay): void {
+    const commandCount = weightedCountOf(queue);
+    if (commandCount < this.#commandCount) this.#record(commandCount, this.#bytes);
   }
 
   #record(commandCount: number, bytes: number): void {
@@ -233,5 +245,5 @@ export class BacklogPart {
 }
 
 function weightedCountOf({ length, sizeBytes }: UnderWay): number {
-  return length + Math.floor(sizeBytes / weightBytes);
+  return length + Math.floor(Math.min(sizeBytes, weighedBytesMax) / weightBytes);
 }

@@ -222,6 +222,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     if (this.#queue.writesAside) this.#queue.advance();
     if (this.#closing || this.#closed || this.#takeover !== null) return;
     const { length } = this.#queue;
+    this.#backlog.countAnswered(this.#queue);
     this.#processing = true;
     this.#inputWaits = !this.#consume();
     this.#processing = false;

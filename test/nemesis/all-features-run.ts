@@ -72,7 +72,7 @@ export async function runAllFeatures({ place, seed, schedules, durationMs }: All
     { length: clientCount },
     (_, at) => new Client(`client ${at + 1}`, audience, new SeededRandom(random.uint32())),
   );
-  const causes = new Causes({ aftermathMs, isPatient: true });
+  const causes = new Causes({ aftermathMs, catchUpMs: 0, isPatient: true });
   // On a busy machine, a link can time out or a leader can change at any time.
   causes.begin("server", "", 0);
   const sampler = setInterval(lossRecorder(fleet, causes), sampleMs);
@@ -160,7 +160,20 @@ function audienceOf(fleet: Fleet, random: SeededRandom, findings: Findings, { lo
   openSignatures.delete = (signature) =>
     setTimeout(() => Set.prototype.delete.call(openSignatures, signature), 3);
   return {
-    world: { time, machines: [], connect: (target) => new VirtualClient(network, "client", target) },
+    world: {
+      time,
+      machines: [],
+      // The kernel resets a connection that gets bytes after it was closed.
+      network: { abandon: () => undefined },
+      connect: (target) => new VirtualClient(network, "client", target),
+    },
+    // Only the time of sending is known, and not which processes have a leader.
+    arrivals: { expect: () => undefined },
+    hasLeader: () => false,
+    stretch: 1,
+    clients: [],
+    revocations: [],
+    quietTargets: new Set(),
     source,
     parts: new Parts(),
     connections: [],

@@ -23,7 +23,8 @@ export interface LoggedHistory extends Pick<CheckedRun, "causes" | "connections"
 /** Returns the number of writes. Throws at the first thing that is wrong. */
 export function judge({ causes, connections, digests, directory, endMs }: LoggedHistory): number {
   // A request and its entry may have the same millisecond, and the request is the earlier one.
-  for (const operation of connections.flatMap(({ operations }) => operations)) operation.sentMs -= 0.5;
+  for (const operation of connections.flatMap(({ operations }) => operations))
+    operation.arrivedMs = operation.sentMs -= 0.5;
   const entries = entriesIn(directory, Number.parseInt(digests[0]));
   const replay = new LogReplay(new Map(), new Map());
   const stamps = [0, ...entries.values().map(({ stampMs }) => stampMs)];
@@ -35,7 +36,15 @@ export function judge({ causes, connections, digests, directory, endMs }: Logged
     (reachedMs[state] = Math.min(reachedMs[state], answeredMs));
   for (let hasChanged = true; hasChanged;) {
     for (const deviation of Object.keys(causes.accepted)) delete causes.accepted[deviation];
-    new Checker({ causes, connections, endMs, keyspaces: [replay.keyspace], placed, writes }).check();
+    new Checker({
+      causes,
+      connections,
+      endMs,
+      keyspaces: [replay.keyspace],
+      placed,
+      revocations: [],
+      writes,
+    }).check();
     hasChanged = false;
     for (let at = writes.length - 1, latestMs = Infinity; at >= 0; at--) {
       latestMs = Math.min(latestMs, reachedMs[at + 1]);

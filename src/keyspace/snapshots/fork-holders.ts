@@ -24,10 +24,10 @@ interface Start {
 }
 
 /**
- * A job gives way shortly before the memory reserve is used, because clients are closed then. These are shares of the reserve: what is
- * still left before it at that point, and by how much the process has grown at least since the start of the job.
+ * A job gives way shortly before the memory reserve is used, because scripts are refused and clients are closed then. These are shares of
+ * the reserve: what is still left before it at that point, and by how much the process has grown at least since the start of the job.
  */
-const leftShare = 1 / 4;
+const leftShare = 1 / 2;
 const grownShareMin = 1 / 4;
 /** To end a job for which less was copied would not help. */
 const copiedBytesMin = 2 * 1024 * 1024;

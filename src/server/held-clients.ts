@@ -109,7 +109,7 @@ export class HeldClients {
     for (const [client, { isBlocking, sinceMs }] of [...this.#holds]) {
       const isOverdue = nowMs - sinceMs >= limitMs;
       // As for any blocked command, the end of the input means that the client has gone.
-      if (isOverdue && isBlocking && client.hasGone()) continue;
+      if (isOverdue && isBlocking && client.queue.isEmpty && client.hasGone()) continue;
       if (isOverdue || isBlocking) client.connection.resume();
       // No more of its commands wait: the next one gets the full time again.
       if (!client.connection.isStalled) this.#holds.delete(client);

@@ -444,6 +444,10 @@ export class Server implements ServerPort, ClientHost {
     if (client.connection.isGuest) this.#acceptor.guestCount--;
     if (client.replica !== null) this.#replicas?.remove(client.replica);
     client.inbox.close();
+    this.forget(client);
+  }
+
+  forget(client: Client): void {
     this.#options.forget(client);
   }
 

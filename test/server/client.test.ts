@@ -284,9 +284,9 @@ describe("the end of a connection", () => {
   });
 
   test.each([
-    ["gets its element", "answerAll", ":1\r\n*2\r\n$1\r\nq\r\n$1\r\nx\r\n"],
-    ["is closed if the leader has changed", "takeAllBack", ""],
-    ["is closed if no reply comes for a second", null, ""],
+    ["gets its element", null, ":1\r\n*2\r\n$1\r\nq\r\n$1\r\nx\r\n"],
+    ["gets only the earlier reply if the leader has changed", "election", ":1\r\n"],
+    ["gets only the earlier reply if none comes for a second", "stall", ":1\r\n"],
   ] as const)("a client that ends its side a while after a pop %s", async (_, event, expected) => {
     const { router, server } = serve();
     router.holds = true;
@@ -299,7 +299,10 @@ describe("the end of a connection", () => {
     await Bun.sleep(30);
     socket.end();
     await Bun.sleep(10);
-    if (event !== null) router[event]();
+    if (event === "election") router.takeAllBack();
+    await until(() => router.pending.length === 2);
+    if (event === "stall") await until(() => [...server.clients][0]!.wait.isDelayed);
+    router.answerAll();
     await ended;
     expect([received, server.clientCount]).toEqual([expected, 0]);
   });

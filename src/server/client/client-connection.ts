@@ -12,7 +12,7 @@
 // While input is held up and more than a little of it has piled up, the socket is paused, so that TCP slows the sender. The socket of
 // a blocked client is never paused: the node would not notice a disconnect, and would pop the next element for a client that has gone.
 
-import { argumentsOf, type GivenArguments, releaseArguments, stringsOf } from "../../base/argument-views.ts";
+import { type GivenArguments, releaseArguments, stringsOf } from "../../base/argument-views.ts";
 import { platform } from "../../platform/platform.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { droppedCommand, RequestParser } from "../../resp/request-parser.ts";
@@ -78,6 +78,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
   /** The commands that had arrived before are still dispatched. */
   #isSocketGone = false;
   #closed = false;
+  #isAbandoned = false;
   #endedInput: EndedInput | null = null;
   /** The reply to the command that was dropped for its size. */
   #dropError = "";
@@ -131,12 +132,27 @@ export class ClientConnection implements WindowedInput, BacklogSource {
   }
 
   hasGone(): boolean {
-    if (!this.#closed && (this.#inputEnded || platform.hasHungUp(this.fileDescriptor))) this.close();
-    return this.#closed;
+    if (!this.isClosed && (this.#inputEnded || platform.hasHungUp(this.fileDescriptor))) this.abandon();
+    return this.isClosed;
   }
 
+  /** Ends the newest command of a client that seems to have gone, unless an earlier one is unanswered. The replies so far still leave. */
+  abandon(): void {
+    if (this.#isSocketGone) return this.close();
+    if (this.isClosed || this.#queue.length > 1 || this.#out.isWithinReply) return;
+    if (this.#out.sizeBytes === 0) return this.close();
+    this.#isAbandoned = true;
+    this.#out.drop();
+    this.closeAfterReplies();
+    this.#queue.whenIdle(() => {
+      this.#queue.close();
+      this.#host.forget(this.client);
+    });
+  }
+
+  /** No further reply reaches the client. */
   get isClosed(): boolean {
-    return this.#closed;
+    return this.#closed || this.#isAbandoned;
   }
 
   /** The client's command has begun to wait for a key. */
@@ -201,20 +217,13 @@ export class ClientConnection implements WindowedInput, BacklogSource {
    */
   inputEnded(): void {
     this.#inputEnded = true;
-    if (this.isWaiting) this.#endedWhileWaiting();
+    if (this.isWaiting) this.#endedInput = new EndedInput(this.#host.clock, this.client);
     if (this.#takeover?.isDone === true) this.#socket.end();
     else if (this.client.wait.isForKeys) this.#host.flushLater(this);
     // A deferred reply may take any time, and a client that has disconnected looks the same as one that has only ended its input.
-    else if (this.client.wait.isForOthers) this.#socket.end();
-    else if (this.client.wait.popsForGoneClient) this.close();
+    else if (this.client.wait.isForOthers && this.#out.flush()) this.#socket.end();
     else this.resume();
-  }
-
-  #endedWhileWaiting(): void {
-    const { clock } = this.#host;
-    const { wait, lastActiveAtMs } = this.client;
-    const idleMs = platform.idleBeforeEnd(this.fileDescriptor) ?? clock.monotonicMs() - lastActiveAtMs;
-    this.#endedInput = new EndedInput(clock, wait, idleMs, () => this.close());
+    if (this.client.wait.popsForGoneClient) this.abandon();
   }
 
   /** Goes on with the input as far as possible; replies leave at the end of the turn. */
@@ -381,8 +390,8 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     }
     if (!sent) this.checkOutputLimit();
     else if (this.#takeover !== null) this.#completeTakeover(this.#takeover);
-    else if (this.#closing && !this.#hasPending()) this.close();
-    else if (this.#inputEnded && this.client.wait.isForKeys) this.close();
+    else if (this.#isAbandoned || (this.#closing && !this.#hasPending())) this.close();
+    else if (this.#inputEnded && this.client.wait.isForKeys) this.abandon();
   }
 
   #timeReplies(): void {
@@ -554,13 +563,6 @@ export class ClientConnection implements WindowedInput, BacklogSource {
   /** What its socket holds for it in this process. */
   get socketBytes(): number {
     return this.#socket.heldBytes ?? 0;
-  }
-
-  /** Of the commands that are parsed and wait for their turn. */
-  get waitingBytes(): number {
-    let bytes = 0;
-    for (const args of this.#queue.unstarted) for (const arg of argumentsOf(args)) bytes += arg.length;
-    return bytes;
   }
 
   /** -1 when the connection has none. */

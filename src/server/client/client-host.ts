@@ -56,6 +56,8 @@ export interface ClientHost {
   flushLater(connection: ClientConnection): void;
   /** Have `process` called in the next turn. */
   processLater(connection: ClientConnection): void;
+  /** Nobody waits for the client's requests any more. */
+  forget(client: Client): void;
   /** The connection has ended, or is no client's any more. Called once. */
   released(client: Client): void;
   /** The client has begun with a TLS handshake. */

@@ -343,7 +343,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
       this.transaction.end();
     }
     this.wait.began(request);
-    if (this.wait.popsForGoneClient) this.connection.close();
+    if (this.wait.popsForGoneClient) this.connection.abandon();
   }
 
   waits(request: Request): void {
@@ -465,7 +465,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
   }
 
   get argumentBytes(): number {
-    let bytes = this.connection.waitingBytes;
+    let bytes = this.queue.unstartedBytes;
     for (const arg of this.#running) bytes += arg.length;
     return bytes;
   }

@@ -14,7 +14,7 @@
 // Nothing re-enters the queue. While a command is dispatched or a place writes its reply, the queue is busy: no other command starts, no
 // other place writes, and a returned request or the end of the connection takes effect afterwards (`whenIdle`).
 
-import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
+import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { assert } from "../../base/assert.ts";
 import { Request } from "../../engine/requests/request.ts";
 
@@ -81,6 +81,13 @@ export class CommandQueue {
   /** Requests are coming back. Nothing starts until all have. */
   get isReturning(): boolean {
     return this.#returned !== null;
+  }
+
+  /** The size of `unstarted`. */
+  get unstartedBytes(): number {
+    let bytes = 0;
+    for (const args of this.unstarted) for (const arg of argumentsOf(args)) bytes += arg.length;
+    return bytes;
   }
 
   get front(): Request | Place | undefined {

@@ -2,35 +2,33 @@
 // `outageMsMin`, its commands count as delayed, so that a blocking pop takes no element for it (client-wait.ts).
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import { type ClientWait, outageMsMin } from "./client-wait.ts";
+import { platform } from "../../platform/platform.ts";
+import { outageMsMin } from "./client-wait.ts";
+import type { Client } from "./client.ts";
 
 /** One for each such connection. */
 export class EndedInput {
   readonly #clock: Pick<Clock, "after" | "monotonicMs">;
-  readonly #wait: ClientWait;
-  readonly #close: () => void;
+  readonly #client: Client;
   /** The time of its last command or reply. */
   #activeAtMs: number;
   #timer: Timer | null = null;
 
-  /** The input has ended `idleMs` after the last data. */
-  constructor(
-    clock: Pick<Clock, "after" | "monotonicMs">,
-    wait: ClientWait,
-    idleMs: number,
-    close: () => void,
-  ) {
+  constructor(clock: Pick<Clock, "after" | "monotonicMs">, client: Client) {
+    const { connection, lastActiveAtMs, wait } = client;
+    const idleMs = platform.idleBeforeEnd(connection.fileDescriptor) ?? clock.monotonicMs() - lastActiveAtMs;
     this.#clock = clock;
-    this.#wait = wait;
-    this.#close = close;
+    this.#client = client;
     this.#activeAtMs = clock.monotonicMs() - idleMs;
     wait.inputEnded(idleMs);
     if (idleMs >= outageMsMin) wait.isDelayed = true;
     else this.#timer = clock.after(outageMsMin - idleMs, this.#check);
   }
 
+  /** That reply may be the last one before the pop. */
   replied(): void {
     this.#activeAtMs = this.#clock.monotonicMs();
+    this.#endPop();
   }
 
   stop(): void {
@@ -40,7 +38,11 @@ export class EndedInput {
   readonly #check = (): void => {
     const restMs = this.#activeAtMs + outageMsMin - this.#clock.monotonicMs();
     if (restMs >= 1) return void (this.#timer = this.#clock.after(restMs, this.#check));
-    this.#wait.isDelayed = true;
-    if (this.#wait.popsForGoneClient) this.#close();
+    this.#client.wait.isDelayed = true;
+    this.#endPop();
   };
+
+  #endPop(): void {
+    if (this.#client.wait.popsForGoneClient) this.#client.connection.abandon();
+  }
 }

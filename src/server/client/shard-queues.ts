@@ -318,6 +318,7 @@ export class ShardQueues {
 
   /** The client has disconnected. Elements that another shard pops for it before learning of that are requeued there. */
   close(): void {
+    if (this.#isClosing) return;
     this.#isClosing = true;
     const { unsent } = this.#sender;
     // A command that may block is the last one.

@@ -300,3 +300,33 @@ test("a client that has ended its input gets all replies, as long as they keep c
   whole.run(10_000);
   expect(replyCount).toBe(80);
 });
+
+test.each(["leader", "follower", "gateway"])(
+  "a client of a %s that ends its input during a stall gets the replies before its blocking pop",
+  (role) => {
+    const { world, whole, leader, followers } = worldOf();
+    const machine = { leader, follower: followers[0], gateway: role === "gateway" && world.addGateway() }[
+      role
+    ];
+    world.talk(leader, "RPUSH jobs one two three");
+    const worker = whole.connect(machine.name);
+    const replies = [];
+    whole.run(500);
+    for (const each of world.shards[0].machines)
+      each.diskSpeed = { ...each.diskSpeed, syncMsMin: 1300, backgroundMsMax: 1301, loopMsMax: 1301 };
+    for (const line of ["LPOP jobs", "BLPOP jobs 0"])
+      worker.send(line.split(" "), (reply) => reply !== null && replies.push(textOf(reply)));
+    whole.run(40);
+    const { server } = machine.serving ?? machine.process;
+    const [client] = Array.from(server.clients).slice(-1);
+    (machine.process ?? machine).run(() => client.connection.inputEnded());
+    whole.run(20_000);
+    expect(replies[0]).toBe("one");
+    const delivered = replies.join(" ").match(/one|two/g);
+    expect([...delivered, ...world.talk(leader).ask("LRANGE jobs 0 -1").join(" ").match(/\w+/g)]).toEqual([
+      "one",
+      "two",
+      "three",
+    ]);
+  },
+);

@@ -174,13 +174,13 @@ function moveEntry(entry: KeyEntry, { from, to, name, event }: Relocation): void
   to.details.overwritten(to, name, oldType, type);
 }
 
-/** Puts `value` under `name`, with the deadline and the encoding of `like`; the caller says what notifications call that. */
 function copyFor({ budget, keyspace, room }: DataContext, source: Value): Value {
   if (source instanceof JsonValue) return source.copy(budget);
   if (!keyspace.rules.undoesOperations) return forkOf(source);
   return copyOfValue(source, budget, (bytes) => room.residentOf(bytes));
 }
 
+/** Puts `value` under `name`, with the deadline and the encoding of `like`; the caller says what notifications call that. */
 function store(database: Database, name: string, value: Value, like: KeyEntry): KeyEntry {
   const stored = database.setAnew(name, value, "");
   stored.rawEncoded = like.rawEncoded;

@@ -136,7 +136,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     return this.isClosed;
   }
 
-  /** Ends the newest command of a client that seems to have gone, unless an earlier one is unanswered. The replies so far still leave. */
+  /** Ends the connection without a reply to its newest command, unless an earlier one is unanswered. The replies so far still leave. */
   abandon(): void {
     if (this.#isSocketGone) return this.close();
     if (this.isClosed || this.#queue.length > 1 || this.#out.isWithinReply) return;
@@ -391,7 +391,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     if (!sent) this.checkOutputLimit();
     else if (this.#takeover !== null) this.#completeTakeover(this.#takeover);
     else if (this.#isAbandoned || (this.#closing && !this.#hasPending())) this.close();
-    else if (this.#inputEnded && this.client.wait.isForKeys) this.abandon();
+    else if ((this.#inputEnded || this.client.isDismissed) && this.client.wait.isForKeys) this.abandon();
   }
 
   #timeReplies(): void {

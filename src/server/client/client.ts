@@ -77,6 +77,8 @@ export class Client implements ClientPort, QueueOwner, Requester {
   libraryVersion = "";
   hasRedirectCapability = false;
   dbIndex = 0;
+  /** `dismiss` has been called. */
+  isDismissed = false;
   noEvict = false;
   noTouch = false;
   mayWait = true;
@@ -101,8 +103,6 @@ export class Client implements ClientPort, QueueOwner, Requester {
   readonly #out: ClientOutput;
   /** The name and arguments of the local command that is running; empty if none is. */
   #running: readonly string[] = noArguments;
-  /** `dismiss` has been called. */
-  #isDismissed = false;
 
   constructor(id: number, socket: ClientSocket, host: ClientHost, refusal: string | null = null) {
     this.id = id;
@@ -195,10 +195,10 @@ export class Client implements ClientPort, QueueOwner, Requester {
   }
 
   dismiss(): void {
-    this.#isDismissed = true;
+    this.isDismissed = true;
     this.inbox.subscriber.clear();
-    if (this.wait.isForOthers) this.connection.close();
-    else this.closeAfterReplies();
+    this.closeAfterReplies();
+    if (this.wait.isForOthers) this.connection.abandon();
   }
 
   answerLater(): LaterReply {
@@ -350,7 +350,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
     if (!this.wait.isForKeys) this.account.waits(request);
     this.wait.forKeys();
     this.connection.blocked();
-    if (this.#isDismissed) this.connection.close();
+    if (this.isDismissed) this.connection.abandon();
   }
 
   get isClosed(): boolean {

@@ -41,9 +41,9 @@ export class ShardStream {
   readonly kinds: FollowedKinds;
   /** Every future change of the shard's keys will be received, or all keys invalidated. */
   hearsKeys = false;
-  readonly #options: ShardStreamOptions;
   /** The messages up to this entry have been delivered; null before the first answer. */
-  #index: LogIndex | null = null;
+  index: LogIndex | null = null;
+  readonly #options: ShardStreamOptions;
   #messages: Listening | null = null;
   #keys: Listening | null = null;
   #counts: (Listening & { readonly isMonitored: boolean }) | null = null;
@@ -84,7 +84,7 @@ export class ShardStream {
     for (const each of [link, source])
       if (each !== 0 && this.#told.get(each) !== term) this.#tellAll(each, term);
     if (source !== 0 && source !== this.#messages?.link)
-      this.#follow(source, this.#index ?? (this.#words().length > 0 ? 0 : -1));
+      this.#follow(source, this.index ?? (this.#words().length > 0 ? 0 : -1));
     const tracked = this.#options.messaging.tracking.clientCount > 0 && this.watch.isLeaderHeard ? link : 0;
     if (tracked !== (this.#keys?.link ?? 0)) this.#track(tracked);
   }
@@ -145,7 +145,7 @@ export class ShardStream {
     const { advanced, messaging } = this.#options;
     const index = Number(texts[1]);
     this.#hasAdvanced ||= this.#lacking.size > 0;
-    this.#index = index;
+    this.index = index;
     this.#gapSinceMs = Infinity;
     if (link === this.watch.link) advanced(link, index);
     for (let at = 2; at + 2 < texts.length; at += 3)
@@ -166,7 +166,7 @@ export class ShardStream {
     const { link, term } = this.watch;
     this.#options.disconnect(this.#concerns);
     this.#lacking.clear();
-    this.#index = null;
+    this.index = null;
     this.#tellAll(link, term);
     this.#follow(link, -1);
   }

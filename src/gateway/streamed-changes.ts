@@ -30,9 +30,9 @@ export class StreamedChanges implements MessageSource {
   readonly afterSubscribing: readonly MessageWait[] = [
     (done) => this.#hasChanges && this.#subscribing.push(done) > 0,
   ];
+  streams: readonly ShardStream[] = [];
   readonly #messaging: Messaging;
   readonly #options: StreamedChangesOptions;
-  #streams: readonly ShardStream[] = [];
   /** The names whose counts the shards have yet to be told. */
   readonly #changed: Readonly<Record<SubscriptionKind, Set<string>>> = {
     channel: new Set(),
@@ -51,16 +51,16 @@ export class StreamedChanges implements MessageSource {
   /** As `ShardStream.update`. It also starts and ends streams as shards come and go. */
   update(isTick: boolean): void {
     const { home, watches } = this.#options.links();
-    const before = this.#streams;
-    this.#streams = Array.from(watches.values(), (watch) => {
+    const before = this.streams;
+    this.streams = Array.from(watches.values(), (watch) => {
       const kinds = watch === home ? "all" : "local";
       return (
         before.find((stream) => stream.watch === watch && stream.kinds === kinds) ??
         this.#newStream(watch, kinds)
       );
     });
-    for (const stream of before) if (!this.#streams.includes(stream)) stream.stop();
-    for (const stream of this.#streams) stream.update(isTick);
+    for (const stream of before) if (!this.streams.includes(stream)) stream.stop();
+    for (const stream of this.streams) stream.update(isTick);
   }
 
   #newStream(watch: ShardWatch, kinds: FollowedKinds): ShardStream {
@@ -105,13 +105,13 @@ export class StreamedChanges implements MessageSource {
       for (const done of waiting) clock.endOfTurn(done);
     };
     let openCount = 0;
-    for (const stream of this.#streams)
+    for (const stream of this.streams)
       openCount += stream.tell(changed, () => --openCount === 0 && release());
     if (openCount === 0) release();
   }
 
   trackingChanged(): void {
-    for (const stream of this.#streams) stream.update(false);
+    for (const stream of this.streams) stream.update(false);
   }
 
   afterTracking(done: () => void): boolean {
@@ -129,7 +129,7 @@ export class StreamedChanges implements MessageSource {
 
   /** While the changes of any shard are not received, no key may be cached. */
   isForeign(): boolean {
-    return !this.#streams.every(({ hearsKeys }) => hearsKeys);
+    return !this.streams.every(({ hearsKeys }) => hearsKeys);
   }
 
   beforeSending(): void {}
@@ -137,6 +137,6 @@ export class StreamedChanges implements MessageSource {
   poll(): void {}
 
   stop(): void {
-    this.#streams = [];
+    this.streams = [];
   }
 }

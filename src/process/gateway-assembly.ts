@@ -64,7 +64,7 @@ export class GatewayAssembly {
   /** The clients that have come before the cluster's users and time were known. */
   readonly #early: HeldClients;
   /** Set while the server is made. */
-  #changes!: StreamedChanges;
+  changes!: StreamedChanges;
   readonly #reporter: ClientReporter;
   #hasUsers = false;
   #wasReady = false;
@@ -106,7 +106,7 @@ export class GatewayAssembly {
             : this.#early.hold(client, stringsOf(sent), this.gateway.waitRefusal()),
       },
       messageSource: (messaging, clients) =>
-        (this.#changes = new StreamedChanges(messaging, {
+        (this.changes = new StreamedChanges(messaging, {
           clock,
           config,
           clients,
@@ -193,7 +193,7 @@ export class GatewayAssembly {
     const { events, logger } = this.#options;
     const { isReady } = this.gateway;
     this.#clock.update(this.gateway.links, () => this.#early.resumeAll());
-    this.#changes.update(isTick);
+    this.changes.update(isTick);
     this.server.messaging.send();
     this.#reporter.update();
     if (isReady !== this.#wasReady) {

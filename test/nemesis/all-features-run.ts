@@ -171,6 +171,7 @@ function audienceOf(fleet: Fleet, random: SeededRandom, findings: Findings, { lo
     arrivals: { expect: () => undefined },
     hasLeader: () => false,
     stretch: 1,
+    halfClosing: 0,
     clients: [],
     revocations: [],
     quietTargets: new Set(),

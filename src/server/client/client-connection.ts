@@ -220,8 +220,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     if (this.isWaiting) this.#endedInput = new EndedInput(this.#host.clock, this.client);
     if (this.#takeover?.isDone === true) this.#socket.end();
     else if (this.client.wait.isForKeys) this.#host.flushLater(this);
-    // A deferred reply may take any time, and a client that has disconnected looks the same as one that has only ended its input.
-    else if (this.client.wait.isForOthers && this.#out.flush()) this.#socket.end();
+    else if (this.client.wait.isBlockingLocal && this.#out.flush()) this.#socket.end();
     else this.resume();
     if (this.client.wait.popsForGoneClient) this.abandon();
   }

@@ -20,6 +20,8 @@ export class ClientWait {
   isForLater = false;
   /** The local command has been forwarded as a data command, so its reply does not take long. */
   isForwarding = false;
+  /** The local command is a blocking one, such as WAIT, so its reply may never come. */
+  isBlockingLocal = false;
   /** The request is blocked on keys. */
   isForKeys = false;
   /** The client's command has been blocked on keys, although it may have been taken back since. */
@@ -132,7 +134,7 @@ export class ClientWait {
 
   /** The reply has arrived. Returns the callback of `afterLater`. */
   endLater(): (() => void) | null {
-    this.isForLater = false;
+    this.isForLater = this.isBlockingLocal = false;
     // Writing the reply may set a new callback, if one of its parts comes later still.
     const goOn = this.#afterLater;
     this.#afterLater = null;

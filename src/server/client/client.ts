@@ -261,6 +261,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
       this.reply.error(failure.reply);
     }
     this.#running = noArguments;
+    this.wait.isBlockingLocal = this.wait.isForLater && command.flags.includes("blocking");
     this.account.ran({ command, args }, clock.monotonicMs() - startMs);
   }
 

@@ -274,6 +274,8 @@ export class Checker {
     const { endedMs, hasLeft, name, operations, target } = connection;
     if (hasLeft || endedMs === Infinity) return;
     const open = operations.filter(({ reply }) => reply === null);
+    // As in Redis, the end of the input ends a command that may block.
+    if (connection.hasEndedInput === true && (open.length === 0 || timeoutMsOf(open[0]) !== null)) return;
     if (this.#run.causes.explain("closed connection", connection, [open[0]?.sentMs ?? endedMs, endedMs]))
       return;
     const problem = `${target} has closed ${name} at ${endedMs} without a cause`;

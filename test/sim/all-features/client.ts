@@ -36,6 +36,8 @@ export interface Audience {
   readonly openSignatures: Set<string>;
   /** The faults last so many times longer than in the shortest history, and the busy clients are as many times slower. */
   readonly stretch: number;
+  /** In percent: how often a client with open operations ends its input, and reads on. */
+  readonly halfClosing: number;
   /** Nodes and gateways. */
   targets(): readonly string[];
   /** Whether that node or gateway knows the current leader of its shard. */
@@ -172,10 +174,16 @@ export class Client {
           yield 1 + random.below(this.#pauseMsMax);
           this.checkConnection();
           if (!audience.isStopped && this.#isBlocked && chance(random, this.#leaving)) this.leave();
+          if (audience.halfClosing > 0 && chance(random, audience.halfClosing)) this.#endInput();
         } while (!audience.isStopped && this.#mustWait());
       }
       yield 20 + random.below(200);
     }
+  }
+
+  #endInput(): void {
+    if (this.#open.length > 0 && !this.#audience.isStopped)
+      this.#connection.hasEndedInput ||= this.#socket.endInput();
   }
 
   get #isBlocked(): boolean {
@@ -318,7 +326,8 @@ export class Client {
       lacksLeader: !this.#audience.hasLeader(this.#connection.target),
     };
     const signatures = signaturesOf(operation);
-    if (this.#socket.isOver || signatures.some((each) => openSignatures.has(each))) return null;
+    if (this.#socket.isOver || this.#connection.hasEndedInput === true) return null;
+    if (signatures.some((each) => openSignatures.has(each))) return null;
     const isOptional = kind === "command" || kind === "transaction";
     if (isOptional && !parts.hasNext(this.name, () => describeOperation(operation))) return null;
     for (const signature of signatures) openSignatures.add(signature);

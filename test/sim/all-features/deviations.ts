@@ -17,6 +17,7 @@ import { type Connection, errorOf, type Operation } from "./operation.ts";
  *   clock       the wall clock of a node jumps
  *   maxmemory   `maxmemory` is set, and no key may be evicted
  *   eviction    `maxmemory` is set with a policy that evicts
+ *   no cluster  the node has lost its disk, and has not joined again
  *   revocation  the clients' user is deleted
  */
 export type CauseKind =
@@ -32,6 +33,7 @@ export type CauseKind =
   | "clock"
   | "maxmemory"
   | "eviction"
+  | "no cluster"
   | "revocation";
 
 export interface Cause {
@@ -125,6 +127,11 @@ export const acceptedDeviations: readonly Row[] = [
     deviation: "error",
     cause: "Two leaders are lost during one read, which may be what has killed them.",
     holds: ({ error, had }) => givenUpRead.test(error) && had("server"),
+  },
+  {
+    deviation: "error",
+    cause: "The client's node has lost its disk, so it knows no user until it has joined again.",
+    holds: ({ connection, error, had }) => notLoggedIn.test(error) && had("no cluster", connection.target),
   },
   {
     deviation: "error",
@@ -273,6 +280,7 @@ export class Causes {
       connection.endedMs + aftermathMs,
       ...losses.map((cause) => cause.fromMs + (cause.noticeMs ?? aftermathMs)),
     );
+    const isSpared = !connection.hasLeft && losses.length === 0;
     const scene: Scene = {
       operation,
       connection,
@@ -280,7 +288,7 @@ export class Causes {
       isOnGateway: connection.target.startsWith("g"),
       had: (kind, host) => this.had(kind, [fromMs, toMs], host),
       isPatient: this.#times.isPatient,
-      isLossUnnoticed: fromMs <= noticedMs,
+      isLossUnnoticed: fromMs <= noticedMs && !(connection.hasEndedInput === true && isSpared),
       hasWaited: toMs - fromMs >= this.#times.catchUpMs,
     };
     const row = [...acceptedDeviations, ...asInRedis].find(

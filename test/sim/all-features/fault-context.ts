@@ -37,13 +37,16 @@ export function beginCause(
   return () => begun.forEach((cause) => (cause.toMs = time.nowMs));
 }
 
-/** As `beginCause`. The cause lasts until each gateway hears all nodes again, because only then it knows what none of them has kept. */
+/** As `beginCause`. The cause lasts until each gateway hears all nodes and their messages again. Only then has it found out what none has kept. */
 export function beginRestart(context: FaultContext, hosts: readonly { readonly name: string }[]): () => void {
   const { gateways, whole } = context.world;
   const end = beginCause(context, "restart", hosts);
   function* endWhenHeard(): Steps {
-    for (const gateway of gateways)
-      yield () => gateway.serving.gateway.links.watches.values().every((watch) => watch.hearsAllMembers);
+    const indexes = new Map(
+      [...whole.invariants.committedStates].map(([id, { appliedIndex }]) => [id, appliedIndex]),
+    );
+    const isHeard = ({ index, watch }) => watch.hearsAllMembers && index >= indexes.get(watch.id);
+    for (const gateway of gateways) yield () => gateway.serving.changes.streams.every(isHeard);
     end();
   }
   return () => runSteps(whole, endWhenHeard());

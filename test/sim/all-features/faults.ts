@@ -102,6 +102,8 @@ export class Faults {
       if (restoredIndex !== before.restoredIndex || (before.leading && !leading))
         beginCause(context, "server", [machine])();
       if (restoredIndex !== before.restoredIndex) forgot(machine);
+      if (member === null) now.joined ??= beginCause(context, "no cluster", [machine]);
+      else now.joined = void now.joined?.();
       if (!leading) now.end?.();
       if (leading !== before.leading)
         now.end = leading && shards.length === 1 ? beginCause(context, "leading", [machine]) : undefined;

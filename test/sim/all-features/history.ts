@@ -123,6 +123,7 @@ class History {
       parts,
       arrivals,
       stretch: pick(random, [1, 2, 3]),
+      halfClosing: pick(randomStream(seed, "half-closing"), [0, 0, 0, 0, 0, 3, 15]),
       clients: [],
       connections: [],
       openSignatures: new Set(),

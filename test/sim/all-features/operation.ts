@@ -49,6 +49,8 @@ export interface Connection {
   endedMs: number;
   /** The client has ended it. */
   hasLeft: boolean;
+  /** The client has ended only its input, and reads on. */
+  hasEndedInput?: boolean;
 }
 
 /** A coordinator shortens longer arguments where it names the commands of a transaction. */

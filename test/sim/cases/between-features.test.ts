@@ -295,8 +295,7 @@ test("a client that has ended its input gets all replies, as long as they keep c
   for (let left = 40; left > 0; left--)
     for (const line of ["LPOP jobs", "BLPOP jobs 0"]) worker.send(line.split(" "), () => replyCount++);
   whole.run(30);
-  const [client] = Array.from(leader.process.server.clients).slice(-1);
-  leader.process.run(() => client.connection.inputEnded());
+  worker.endInput();
   whole.run(10_000);
   expect(replyCount).toBe(80);
 });
@@ -317,9 +316,7 @@ test.each(["leader", "follower", "gateway"])(
     for (const line of ["LPOP jobs", "BLPOP jobs 0"])
       worker.send(line.split(" "), (reply) => reply !== null && replies.push(textOf(reply)));
     whole.run(40);
-    const { server } = machine.serving ?? machine.process;
-    const [client] = Array.from(server.clients).slice(-1);
-    (machine.process ?? machine).run(() => client.connection.inputEnded());
+    worker.endInput();
     whole.run(20_000);
     expect(replies[0]).toBe("one");
     const delivered = replies.join(" ").match(/one|two/g);
@@ -330,3 +327,16 @@ test.each(["leader", "follower", "gateway"])(
     ]);
   },
 );
+
+test("a client that ends its input during a login on a gateway gets its replies", () => {
+  const { world, whole, leader } = worldOf();
+  world.talk(leader, "ACL SETUSER app on >secret ~* +@all", "SET name value");
+  const client = whole.connect(world.addGateway().name);
+  const replies = [];
+  whole.run(10);
+  for (const line of ["AUTH app secret", "GET name"])
+    client.send(line.split(" "), (reply) => replies.push(reply && textOf(reply)));
+  expect(client.endInput()).toBe(true);
+  whole.run(1000);
+  expect([replies, client.isOver]).toEqual([["OK", "value"], true]);
+});

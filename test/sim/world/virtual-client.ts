@@ -84,6 +84,13 @@ export class VirtualClient {
     this.#waiting.push(answer);
   }
 
+  /** Sends no more, but still reads. False, without any effect, while it has unsent bytes. */
+  endInput(): boolean {
+    if (this.#connection === null || this.#unsent.length > 0) return false;
+    this.#connection.close();
+    return true;
+  }
+
   close(): void {
     this.hasLeft = !this.#isOver;
     this.#connection?.close();

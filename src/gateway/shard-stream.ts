@@ -62,6 +62,11 @@ export class ShardStream {
     this.#options = options;
   }
 
+  /** The leader lacks the next messages, and they are sought on the other members. */
+  get hasGap(): boolean {
+    return this.#lacking.has(this.watch.link);
+  }
+
   /** Ends the stream. Its subscribers cannot continue at another shard. */
   stop(): void {
     this.#stopMessages();

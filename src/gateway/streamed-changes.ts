@@ -41,6 +41,7 @@ export class StreamedChanges implements MessageSource {
   };
   #hasChanges = false;
   readonly #subscribing: (() => void)[] = [];
+  readonly #behindGap: (() => void)[] = [];
   readonly #awaitingKeys = new Set<() => void>();
 
   constructor(messaging: Messaging, options: StreamedChangesOptions) {
@@ -61,6 +62,15 @@ export class StreamedChanges implements MessageSource {
     });
     for (const stream of before) if (!this.streams.includes(stream)) stream.stop();
     for (const stream of this.streams) stream.update(isTick);
+    if (!this.#hasGap) for (const done of this.#behindGap.splice(0)) this.#options.clock.endOfTurn(done);
+  }
+
+  afterGap(done: () => void): boolean {
+    return this.#hasGap && this.#behindGap.push(done) > 0;
+  }
+
+  get #hasGap(): boolean {
+    return this.streams.some(({ hasGap }) => hasGap);
   }
 
   #newStream(watch: ShardWatch, kinds: FollowedKinds): ShardStream {

@@ -43,6 +43,7 @@ export class CatchUpWaits {
     if (command.selectedDatabase !== undefined && selectsAtOnce(client)) return false;
     if (command.changesSubscriptions !== true)
       return needsCatchUp(client.context, command, args) && this.#hold(client);
+    if (this.#awaitsGap(client)) return true;
     const isUnsubscribing = command.channels === undefined;
     const isHeld =
       !this.#cluster.leading && (!isUnsubscribing || client.inbox.subscriber.isActive) && this.#hold(client);
@@ -76,6 +77,17 @@ export class CatchUpWaits {
   /** As `holds`, for a command that is about to be refused for lack of permission. */
   holdsRefusal(client: Client): boolean {
     return client.access.awaitsConfirmation || (!this.#cluster.leading && this.#hold(client));
+  }
+
+  /** A new subscriber would get older messages or none, and one that leaves would miss its last ones. */
+  #awaitsGap(client: Client): boolean {
+    if (this.#waiting.has(client)) return true;
+    const isWaiting = client.inbox.afterGap(() => {
+      this.#waiting.delete(client);
+      client.connection.resume();
+    });
+    if (isWaiting) this.#waiting.add(client);
+    return isWaiting;
   }
 
   #hold(client: Client): boolean {

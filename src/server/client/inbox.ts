@@ -243,6 +243,11 @@ export class Inbox implements InboxPort, TrackingClient {
         this.#awaitRelay(shardId, index);
   }
 
+  /** As `MessageSource.afterGap`. */
+  afterGap(done: () => void): boolean {
+    return this.#messaging.source.afterGap?.(done) === true;
+  }
+
   #awaitRelay(shardId: string, index: number): void {
     this.#awaitOthers((done) => {
       const isWaiting = this.#client.context.cluster.afterRelay(shardId, index, () => {

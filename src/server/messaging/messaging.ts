@@ -19,6 +19,8 @@ export type MessageWait = (done: () => void) => boolean;
 export interface MessageSource {
   /** The number of this process's subscribers to `name` may have changed. */
   subscribersChanged(kind: SubscriptionKind, name: string): void;
+  /** What a change of subscriptions waits for: the end of a gap in the messages, which may yet be filled. */
+  afterGap?(done: () => void): boolean;
   /** What the reply to a change of subscriptions waits for. */
   readonly afterSubscribing: readonly MessageWait[];
   /** Some client has switched tracking or MONITOR on or off. */

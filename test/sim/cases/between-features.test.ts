@@ -340,3 +340,24 @@ test("a client that ends its input during a login on a gateway gets its replies"
   whole.run(1000);
   expect([replies, client.isOver]).toEqual([["OK", "value"], true]);
 });
+
+test("a gateway confirms no subscription while it seeks the messages that its leader lacks", () => {
+  const { world, whole, leader, followers } = worldOf();
+  const gateway = world.addGateway({ settings: { "leader-wait-timeout": "3000" } });
+  world.talk(gateway, "HELLO 3").subscribe("old");
+  const subscriber = world.talk(gateway, "HELLO 3");
+  const heal = world.cut(gateway, [leader, ...followers]);
+  world.talk(leader, "PUBLISH old missed");
+  whole.run(100);
+  for (const machine of followers) world.talk(machine, "SAVE");
+  for (const machine of [leader, ...followers]) machine.kill();
+  for (const machine of followers) machine.start();
+  whole.run(2000);
+  heal();
+  whole.runUntil("the gateway has a leader", () => gateway.serving.gateway.links.homeLink() !== 0);
+  whole.run(100);
+  subscriber.subscribe("news");
+  world.talk(world.shards[0].leader, "PUBLISH news first");
+  whole.run(100);
+  expect(subscriber.takePushes()).toEqual(["[message, news, first]"]);
+});

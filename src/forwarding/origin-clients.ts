@@ -236,7 +236,7 @@ export class OriginClients {
 
   answerUnknown(client: OriginClient, request: Request): void {
     this.unknownCount++;
-    client.requester.reply.error(errors.timeoutNoReply);
+    client.requester.reply.error(request.isWrite ? errors.timeoutNoReply : errors.timeoutNoReplyToRead);
     client.requester.answered(request);
   }
 

@@ -24,6 +24,7 @@ export const raftErrors = {
   timeoutNotCommitted: "TIMEOUT not committed yet",
   timeoutNoQuorum: "TIMEOUT no quorum for read",
   timeoutNoReply: "TIMEOUT no reply from leader",
+  timeoutNoReplyToRead: "TIMEOUT no reply from leader for read",
 
   // ---- administration
   // Manual: `RAFT.TRANSFER_LEADER` and `RAFT.HALT` are not redirected: send them to the leader.

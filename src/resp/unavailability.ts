@@ -38,7 +38,8 @@ const otherRefusals =
 export function errorOfSingleRedis(error: string): string | null {
   if (error.startsWith("MISCONF ")) return error;
   const isTimeout = error.startsWith("TIMEOUT ") && (texts.has(error) || error.startsWith(unknownOutcome));
-  if (isTimeout && error !== errors.timeoutNoQuorum) return null;
+  const isOfRead = error === errors.timeoutNoQuorum || error === errors.timeoutNoReplyToRead;
+  if (isTimeout && !isOfRead) return null;
   return isUnavailable(error) || otherRefusals.test(error) ? error.replace(/^\w+/, "LOADING") : error;
 }
 

@@ -213,9 +213,9 @@ describe("ProxyOrigin", () => {
     const origin = originWith("GET a", "SET a 1", "GET a", "INCR b", "GET b");
     origin.proxy.outcomes.linkLost(leader);
     expect(origin.client.events).toEqual([
-      `GET a: ${unknown}`,
+      `GET a: ${unknown} for read`,
       `SET a 1: ${unknown}`,
-      `GET a: ${unknown}`,
+      `GET a: ${unknown} for read`,
       `INCR b: ${unknown}`,
       "GET b taken back",
     ]);

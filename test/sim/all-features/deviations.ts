@@ -2,7 +2,7 @@
 // A new row weakens the product, so it needs a reason why no server could do better.
 
 import { isEndless } from "./call-source.ts";
-import { type Connection, errorOf, type Operation } from "./operation.ts";
+import { type Connection, errorOf, type Operation, signaturesOf } from "./operation.ts";
 
 /**
  *   leading     the node leads the only shard
@@ -145,8 +145,10 @@ export const acceptedDeviations: readonly Row[] = [
   },
   {
     deviation: "closed connection",
-    cause: "The client is connected to a node, which cannot learn an outcome or has missed a message.",
-    holds: ({ had, isOnGateway }) => !isOnGateway && had("server"),
+    cause:
+      "The client is connected to a node, which cannot learn the outcome of a write or has missed a message.",
+    holds: ({ connection, had, isOnGateway }) =>
+      !isOnGateway && had("server") && mayMissSomething(connection),
   },
   {
     deviation: "closed connection",
@@ -297,6 +299,15 @@ export class Causes {
     if (row !== undefined) this.accepted[deviation] = (this.accepted[deviation] ?? 0) + 1;
     return row !== undefined;
   }
+}
+
+/** It has subscribed, or its oldest open operation is a write. */
+function mayMissSomething({ operations }: Connection): boolean {
+  const open = operations.find(({ reply }) => reply === null);
+  return (
+    operations.some(({ kind }) => kind === "subscribe") ||
+    (open !== undefined && signaturesOf(open).length > 0)
+  );
 }
 
 function isOf(cause: Cause, kind: CauseKind, host = cause.host): boolean {

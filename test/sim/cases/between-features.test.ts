@@ -361,3 +361,16 @@ test("a gateway confirms no subscription while it seeks the messages that its le
   whole.run(100);
   expect(subscriber.takePushes()).toEqual(["[message, news, first]"]);
 });
+
+test("the lost reply of a read from another shard does not cost the client a later pop's element", () => {
+  const { world, whole, leader, network } = worldOf({ shards: 2 });
+  const client = world.talk(leader, "RPUSH {b}jobs one two", "SET {b}name value");
+  const other = world.shards[1].leader;
+  network.cut(other.name, leader.name);
+  client.send("LPOP {b}jobs");
+  client.send("GET {b}name");
+  client.send("LPOP {b}jobs");
+  whole.run(50);
+  other.cutPower();
+  expect(client.ask()).toEqual(["one", expect.stringMatching(/^(value|-LOADING .*)$/), "two"]);
+});

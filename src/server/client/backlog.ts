@@ -29,8 +29,8 @@ const shares = { commands: 1 / 8, input: 1 / 3, incomplete: 1 / 8 } as const;
 /** The sockets are resumed at this share of the limit on the input. */
 const resumedShare = 3 / 4;
 const commandCounts = { min: 1024, max: 16_384 } as const;
-/** A small command under way takes about so much, with its garbage. */
-export const commandBytes = 1024;
+/** A small command under way takes about so much, with its garbage. One in the queues for several shards has more objects. */
+const commandBytes = { plain: 1024, shards: 4096 } as const;
 /** A command counts once more for so many of its bytes, which are copied about twice. */
 const weightBytes = 512;
 /** The input window limits what a connection has beyond this. */
@@ -71,14 +71,15 @@ export class Backlog {
     this.#memory = memory;
   }
 
+  /** How many commands the leaders answer in a period, within `commandCounts`. */
   get commandsMax(): number {
     const answeredCount = Math.max(this.#answeredCount, this.#earlierAnsweredCount);
-    return Math.max(commandCounts.min, Math.min(commandCounts.max, this.fittingCount, answeredCount));
+    return Math.max(commandCounts.min, Math.min(commandCounts.max, answeredCount));
   }
 
-  /** How many commands their share of the memory holds. */
-  get fittingCount(): number {
-    return Math.max(commandCounts.min, (this.#memory.spareBytes * shares.commands) / commandBytes);
+  /** How many commands of `bytes` their share of the memory holds. */
+  fittingCountOf(bytes: number): number {
+    return Math.max(commandCounts.min, (this.#memory.spareBytes * shares.commands) / bytes);
   }
 
   addCommands(count: number): void {
@@ -150,7 +151,7 @@ export class Backlog {
   }
 }
 
-type UnderWay = Pick<CommandQueue, "length" | "sizeBytes">;
+type UnderWay = Pick<CommandQueue, "length" | "sizeBytes" | "way">;
 
 /** What one connection has in the backlog. */
 export class BacklogPart {
@@ -178,11 +179,12 @@ export class BacklogPart {
   allowsMore(queue: UnderWay): boolean {
     const backlog = this.#backlog;
     const commandCount = weightedCountOf(queue);
-    const { commandsMax } = backlog;
+    const fittingCount = backlog.fittingCountOf(commandBytesOf(queue));
+    const commandsMax = Math.min(backlog.commandsMax, fittingCount);
     const totalCount = backlog.commandCount - this.#commandCount + commandCount;
     if (totalCount < commandsMax) return true;
     // Those that came first may have more than their shares, so the sum needs a limit of its own.
-    return commandCount * (backlog.busyCount + 1) < commandsMax && totalCount < 2 * backlog.fittingCount;
+    return commandCount * (backlog.busyCount + 1) < commandsMax && totalCount < 2 * fittingCount;
   }
 
   /** `queue` is null while the client is blocked. `bytes` is the size of the requests that need no help from the client or from others. */
@@ -242,6 +244,11 @@ export class BacklogPart {
     this.#isPolled = isPolled;
     this.#source.backlogChanged();
   }
+}
+
+/** The memory that each small command of `queue` takes. */
+export function commandBytesOf({ way }: UnderWay): number {
+  return way === "shards" ? commandBytes.shards : commandBytes.plain;
 }
 
 function weightedCountOf({ length, sizeBytes }: UnderWay): number {

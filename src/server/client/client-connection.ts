@@ -17,7 +17,7 @@ import { platform } from "../../platform/platform.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { droppedCommand, RequestParser } from "../../resp/request-parser.ts";
 import { isForGuests } from "./admission.ts";
-import { BacklogPart, type BacklogSource, commandBytes } from "./backlog.ts";
+import { BacklogPart, type BacklogSource, commandBytesOf } from "./backlog.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
 import type { CommandQueue } from "./command-queue.ts";
@@ -220,7 +220,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     if (this.isWaiting) this.#endedInput = new EndedInput(this.#host.clock, this.client);
     if (this.#takeover?.isDone === true) this.#socket.end();
     else if (this.client.wait.isForKeys) this.#host.flushLater(this);
-    else if (this.client.wait.isBlockingLocal && this.#out.flush()) this.#socket.end();
+    else if (this.client.wait.isBlockingLocal) this.abandon();
     else this.resume();
     if (this.client.wait.popsForGoneClient) this.abandon();
   }
@@ -234,7 +234,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     this.#processing = true;
     this.#inputWaits = !this.#consume();
     this.#processing = false;
-    this.#host.memoryBudget.record(Math.max(0, this.#queue.length - length) * commandBytes);
+    this.#host.memoryBudget.record(Math.max(0, this.#queue.length - length) * commandBytesOf(this.#queue));
     if (this.#closed) return;
     // Otherwise the flush does it.
     if (this.#out.sizeBytes === 0) this.#timeReplies();

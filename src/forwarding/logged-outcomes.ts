@@ -62,10 +62,12 @@ export class LoggedOutcomes {
         client.link?.isReceiving(client.clientId) === true &&
         client.outstanding.every(({ request }) => !request.isWrite);
       if (isLargeRead && client.requester.hasGone?.() === true && client.outstanding.length === 0) continue;
-      // The requests of a client that is lost already were not on this link.
-      if (hasFailed && !this.#clients.lost.has(client)) giveUpSuspectedReads(client, leaderTerm);
+      // The requests of a client that is lost already were not on this link, and a link that fails again and again must not extend its wait.
+      if (!this.#clients.lost.has(client)) {
+        if (hasFailed) giveUpSuspectedReads(client, leaderTerm);
+        client.lostAtMs = this.#options.clock.monotonicMs();
+      }
       client.broken = true;
-      client.lostAtMs = this.#options.clock.monotonicMs();
       this.#clients.lost.add(client);
       this.#resolve(client);
     }

@@ -120,8 +120,12 @@ export class LostWrites {
     this.#timer ??= clock.after(askEveryMs, () => {
       this.#timer = null;
       const lost = origin.outcomes.openWrites();
+      // A node gets one question at a time, so that has the writes of all lost leaders of its shard.
+      const questions = new Map<number, readonly SentWrite[]>();
       for (const [link, writes] of lost)
-        for (const other of linksBeside(link)) this.#ask(other, writes.slice(0, writesPerQuestionMax));
+        for (const other of linksBeside(link))
+          questions.set(other, writes.concat(questions.get(other) ?? []));
+      for (const [link, writes] of questions) this.#ask(link, writes.slice(0, writesPerQuestionMax));
       if (lost.size > 0) this.#askLater();
     });
   }

@@ -15,11 +15,14 @@ interface Input {
 
 export class Arrivals implements ClientTap {
   readonly #time: VirtualTime;
+  readonly #others: ClientTap;
   /** By the client's machine. */
   readonly #inputs = new Map<string, Input>();
 
-  constructor(time: VirtualTime) {
+  /** `others` gets the traffic of all other clients, such as operators. */
+  constructor(time: VirtualTime, others: ClientTap) {
     this.#time = time;
+    this.#others = others;
   }
 
   /** To be called before `socket` is given the operation's requests. */
@@ -30,11 +33,13 @@ export class Arrivals implements ClientTap {
 
   received(end: VirtualEnd, bytes: Uint8Array): void {
     const input = this.#inputs.get(end.other.host);
-    if (input === undefined) return;
+    if (input === undefined) return this.#others.received(end, bytes);
     input.readBytes += bytes.length;
     while (input.underWay[0]?.offset < input.readBytes)
       input.underWay.shift().operation.arrivedMs = this.#time.nowMs;
   }
 
-  answered(): void {}
+  answered(end: VirtualEnd, bytes: Uint8Array): void {
+    if (!this.#inputs.has(end.other.host)) this.#others.answered(end, bytes);
+  }
 }

@@ -110,8 +110,8 @@ class History {
     const { whole } = this.#world;
     if (isForUpgrade) for (const machine of whole.machines) machine.featureLevel = featureLevel - 1;
     whole.trace.line("", JSON.stringify({ shards, hasWitness, gateways: this.#gatewayCount, ...settings }));
-    // The tap that this replaces knows no transactions, and the specification judges more.
-    const arrivals = (whole.network.clientTap = new Arrivals(whole.time));
+    // The invariants' own tap knows no transactions, and the specification judges more.
+    const arrivals = (whole.network.clientTap = new Arrivals(whole.time, whole.network.clientTap));
     this.#commitTimes = new CommitTimes(whole);
     const aftermathMs = 3 * responseTimeoutMs + 3 * electionTimeoutMs + connectionTimeoutMs;
     this.#causes = new Causes({ aftermathMs, catchUpMs: electionTimeoutMs / 2, isPatient });

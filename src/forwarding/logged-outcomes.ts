@@ -50,9 +50,7 @@ export class LoggedOutcomes {
   }
 
   /** The link to `leader` is lost, and so are the requests and responses in transit. Unless it `hasFailed`, this end has closed it. */
-  linkLost(leader: NodeId, hasFailed: boolean = true): void {
-    const { reads, term } = this.#options;
-    const leaderTerm = reads?.positionOf(leader)?.term ?? term();
+  linkLost(leader: NodeId, hasFailed: boolean = true, leaderTerm: Term = this.#options.term()): void {
     this.#calls.linkDown(leader);
     for (const client of [...this.#clients.byRequester.values()]) {
       if (client.leader !== leader || client.outstanding.length === 0) continue;

@@ -14,7 +14,7 @@ import type { LogPosition, ProxyOrigin } from "./proxy-origin.ts";
 import { outcomeMarks, outcomesWord, type SentWrite } from "./kept-replies.ts";
 import type { Request } from "../engine/requests/request.ts";
 import { readWaitingCall } from "./waiting-call.ts";
-import type { LogIndex } from "../raft/types.ts";
+import type { LogIndex, Term } from "../raft/types.ts";
 import { blockingReplyInResp2 } from "../resp/blocking-replies.ts";
 
 export interface LostWritesOptions {
@@ -49,6 +49,8 @@ export class LostWrites {
   readonly #asked = new Set<number>();
   /** By link: when its node last answered a question about writes while it had a leader. */
   readonly #ledAtMs = new Map<number, number>();
+  /** By link: the term of a position that a rejected request has put in doubt. */
+  readonly #doubtedTerms = new Map<number, Term>();
   #timer: Timer | null = null;
 
   constructor(options: LostWritesOptions) {
@@ -95,6 +97,11 @@ export class LostWrites {
     return this.#positions.get(link);
   }
 
+  /** The last term that the node behind `link` has told on it; 0 for none. */
+  termOf(link: number): Term {
+    return this.#positions.get(link)?.term ?? this.#doubtedTerms.get(link) ?? 0;
+  }
+
   /** The node behind `link` has applied the entry at `index`. */
   advance(link: number, index: LogIndex): void {
     const term = this.#positions.get(link)?.term;
@@ -104,13 +111,16 @@ export class LostWrites {
 
   /** To be called before the origin gets the response. */
   receive(link: number, response: ProxyResponse): void {
+    if (response.kind !== "notExecuted") return;
     // The request may have been rejected because of its term.
-    if (response.kind === "notExecuted") this.#positions.delete(link);
+    this.#doubtedTerms.set(link, this.termOf(link));
+    this.#positions.delete(link);
   }
 
   /** To be called after the origin's `linkLost`. */
   linkDown(link: number): void {
     this.#positions.delete(link);
+    this.#doubtedTerms.delete(link);
     this.#ledAtMs.delete(link);
     this.#askLater();
   }

@@ -120,7 +120,9 @@ export class RemoteShardProxy {
       },
       linkDown: (from, hasFailed) => {
         options.chosenLinks?.linkDown(from);
-        this.#origin.outcomes.linkLost(from, hasFailed);
+        // Only a gateway knows that the node has led in that term.
+        const term = options.chosenLinks === undefined ? 0 : this.#lost.termOf(from);
+        this.#origin.outcomes.linkLost(from, hasFailed, term);
         this.#lost.linkDown(from);
         options.repliesWritten();
       },

@@ -3,7 +3,7 @@
 import { humanBytes } from "../base/numbers/human-bytes.ts";
 
 export const workErrors = {
-  // Manual: A read whose leader dies or is replaced is sent to one more leader. If that is lost too, the read may be the cause, and is not tried again.
+  // Manual: A read whose leader is lost is sent to one more. If that is lost too, the read may be the cause. Between shards, a failed link counts as a lost leader.
   readGivenUp:
     "ERR Two leaders were lost or replaced during this read, so it is not sent again. See their logs",
   tooMuchWork:

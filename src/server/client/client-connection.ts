@@ -239,6 +239,8 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     // Otherwise the flush does it.
     if (this.#out.sizeBytes === 0) this.#timeReplies();
     this.#updateHold();
+    if (this.#inputEnded && this.client.wait.isBlockingLocal)
+      (this.#endedInput ??= new EndedInput(this.#host.clock, this.client)).blockedLocally();
     if (this.#inputEnded && !this.#inputWaits) {
       if (this.#hasPending()) this.#inputWaits = true;
       else this.#closing = true;

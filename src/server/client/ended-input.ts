@@ -1,5 +1,6 @@
 // A client that has ended its input while it waits for replies may still read them, or may have given up. Once it has had no reply for
-// `outageMsMin`, its commands count as delayed, so that a blocking pop takes no element for it (client-wait.ts).
+// `outageMsMin`, its commands count as delayed, so that a blocking pop takes no element for it (client-wait.ts). A WAIT ends
+// the connection then, because it may never be answered.
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import { platform } from "../../platform/platform.ts";
@@ -31,6 +32,11 @@ export class EndedInput {
     this.#endPop();
   }
 
+  /** A command such as WAIT has begun after the end of the input. */
+  blockedLocally(): void {
+    this.#timer ??= this.#clock.after(outageMsMin, this.#check);
+  }
+
   stop(): void {
     this.#timer?.cancel();
   }
@@ -38,8 +44,10 @@ export class EndedInput {
   readonly #check = (): void => {
     const restMs = this.#activeAtMs + outageMsMin - this.#clock.monotonicMs();
     if (restMs >= 1) return void (this.#timer = this.#clock.after(restMs, this.#check));
+    this.#timer = null;
     this.#client.wait.isDelayed = true;
-    this.#endPop();
+    if (this.#client.wait.isBlockingLocal) this.#client.connection.abandon();
+    else this.#endPop();
   };
 
   #endPop(): void {

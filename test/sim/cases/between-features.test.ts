@@ -374,3 +374,25 @@ test("the lost reply of a read from another shard does not cost the client a lat
   other.cutPower();
   expect(client.ask()).toEqual(["one", expect.stringMatching(/^(value|-LOADING .*)$/), "two"]);
 });
+
+test.each(["leader", "gateway"])(
+  "a WAIT that begins after the input has ended does not stay, on the %s",
+  (way) => {
+    const { world, whole, leader } = worldOf();
+    const { name } = way === "leader" ? leader : world.addGateway();
+    const outcomes = ["WAIT 2 0", "WAIT 3 0"].map((wait) => {
+      const client = whole.connect(name);
+      const replies = [];
+      whole.run(10);
+      for (const line of ["SET name value", wait])
+        client.send(line.split(" "), (reply) => replies.push(reply && textOf(reply)));
+      client.endInput();
+      whole.run(1500);
+      return [...replies, client.isOver];
+    });
+    expect(outcomes).toEqual([
+      ["OK", "2", true],
+      ["OK", null, true],
+    ]);
+  },
+);

@@ -34,6 +34,7 @@ export class EndedInput {
 
   /** A command such as WAIT has begun after the end of the input. */
   blockedLocally(): void {
+    this.#activeAtMs = this.#clock.monotonicMs();
     this.#timer ??= this.#clock.after(outageMsMin, this.#check);
   }
 

@@ -380,19 +380,20 @@ test.each(["leader", "gateway"])(
   (way) => {
     const { world, whole, leader } = worldOf();
     const { name } = way === "leader" ? leader : world.addGateway();
-    const outcomes = ["WAIT 2 0", "WAIT 3 0"].map((wait) => {
+    const outcomes = [["WAIT 2 0"], ["WAIT 3 0"], ["WAIT 3 600", "WAIT 3 600"]].map((waits) => {
       const client = whole.connect(name);
       const replies = [];
       whole.run(10);
-      for (const line of ["SET name value", wait])
+      for (const line of ["SET name value", ...waits])
         client.send(line.split(" "), (reply) => replies.push(reply && textOf(reply)));
       client.endInput();
       whole.run(1500);
-      return [...replies, client.isOver];
+      return replies.concat(client.isOver);
     });
     expect(outcomes).toEqual([
       ["OK", "2", true],
       ["OK", null, true],
+      ["OK", "2", "2", true],
     ]);
   },
 );

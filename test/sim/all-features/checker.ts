@@ -147,6 +147,7 @@ export class Checker {
     }
     if (kind === "subscribe" || kind === "unsubscribe")
       return textOf(reply).startsWith(`[${kind}, ${operation.calls[0][1]}, `);
+    if (isWait(operation)) return hasWaitedForCopies(operation);
     if (kind === "watch" || kind === "local") return reply.kind !== "error";
     const timeoutMs = timeoutMsOf(operation);
     const isEarly = reply.kind === "nil" && answeredMs - sentMs < (timeoutMs ?? 0) - timeoutSlackMs;
@@ -275,7 +276,8 @@ export class Checker {
     if (hasLeft || endedMs === Infinity) return;
     const open = operations.filter(({ reply }) => reply === null);
     // As in Redis, the end of the input ends a command that may block.
-    if (connection.hasEndedInput === true && (open.length === 0 || timeoutMsOf(open[0]) !== null)) return;
+    const isOwedNothing = open.length === 0 || timeoutMsOf(open[0]) !== null || isWait(open[0]);
+    if (connection.hasEndedInput === true && isOwedNothing) return;
     if (this.#run.causes.explain("closed connection", connection, [open[0]?.sentMs ?? endedMs, endedMs]))
       return;
     const problem = `${target} has closed ${name} at ${endedMs} without a cause`;
@@ -301,6 +303,21 @@ export class Checker {
       [...lines, "before it:", ...earlier, "the last writes:", ...writes.map(describeWrite)].join("\n  "),
     );
   }
+}
+
+function isWait({ calls }: Operation): boolean {
+  return calls[0]?.[0] === "WAIT";
+}
+
+/** A shard has at most two copies besides its leader's. */
+function hasWaitedForCopies({
+  answeredMs,
+  calls: [[, wanted, timeoutMs]],
+  reply,
+  sentMs,
+}: Operation): boolean {
+  const count = Number(textOf(reply));
+  return count <= 2 && (count >= Number(wanted) || answeredMs - sentMs >= Number(timeoutMs) - timeoutSlackMs);
 }
 
 function describeWrite({ execution: { atMs, calls, kind }, operation }: Write): string {

@@ -146,8 +146,8 @@ export class Client {
   }
 
   /** Sends a command besides its own ones. False if it is waiting for a reply, or cannot send that command now. */
-  sendIfIdle(args: Args): boolean {
-    return this.#open.length === 0 && this.#dbIndex === 0 && this.#send("command", [args]) !== null;
+  sendIfIdle(args: Args, kind: OperationKind = "command"): boolean {
+    return this.#open.length === 0 && this.#dbIndex === 0 && this.#send(kind, [args]) !== null;
   }
 
   /** Acts a few more times within `withinMs`, whatever its pauses are. */

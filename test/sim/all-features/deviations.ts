@@ -19,6 +19,7 @@ import { type Connection, errorOf, type Operation, signaturesOf } from "./operat
  *   eviction    `maxmemory` is set with a policy that evicts
  *   no cluster  the node has lost its disk, and has not joined again
  *   revocation  the clients' user is deleted
+ *   pause       CLIENT PAUSE is in force on the process
  */
 export type CauseKind =
   | "leading"
@@ -34,7 +35,8 @@ export type CauseKind =
   | "maxmemory"
   | "eviction"
   | "no cluster"
-  | "revocation";
+  | "revocation"
+  | "pause";
 
 export interface Cause {
   readonly kind: CauseKind;
@@ -216,6 +218,11 @@ const asInRedis: readonly Row[] = [
     deviation: "closed connection",
     cause: "The client's user is deleted.",
     holds: ({ had }) => had("revocation"),
+  },
+  {
+    deviation: "closed connection",
+    cause: "The client has ended its input while CLIENT PAUSE held its command.",
+    holds: ({ connection, had }) => connection.hasEndedInput === true && had("pause", connection.target),
   },
 ];
 

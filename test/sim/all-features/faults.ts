@@ -5,8 +5,10 @@ import { featureLevel } from "../../../src/base/version.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
 import { successiveFaults, ToleratedFaults, toleratedKinds } from "../gateways/tolerated-faults.ts";
+import { randomStream } from "../random-stream.ts";
 import { observerOfSteps } from "../world/step-observer.ts";
 import { beginCause, beginRestart, type FaultContext, recordFault, rush } from "./fault-context.ts";
+import { operatorTools } from "./operator-tools.ts";
 import { type Family, repeatedFaults } from "./repeated-faults.ts";
 import { storm } from "./storm.ts";
 
@@ -16,11 +18,13 @@ const electionTimeoutsOfRestart = 8;
 const restLimitMs = 60_000;
 
 export class Faults {
+  readonly #seed: number;
   readonly #context: FaultContext;
   #isStriking = true;
   #runningCount = 0;
 
-  constructor(context: FaultContext) {
+  constructor(seed: number, context: FaultContext) {
+    this.#seed = seed;
     this.#context = context;
   }
 
@@ -30,6 +34,10 @@ export class Faults {
     this.#followNodes();
     for (const family of repeatedFaults) {
       const context = this.#draw(family.name, family.applies?.(this.#context) === false ? 0 : family.percent);
+      if (context !== null) runSteps(whole, this.#repeat(family, context));
+    }
+    for (const family of operatorTools) {
+      const context = this.#draw(family.name, family.percent, randomStream(this.#seed, family.name));
       if (context !== null) runSteps(whole, this.#repeat(family, context));
     }
     const idle = this.#draw("idle time", 40);
@@ -60,8 +68,8 @@ export class Faults {
   }
 
   /** Null if the seed leaves that family out. */
-  #draw(name: string, percent: number): FaultContext | null {
-    const random = new SeededRandom(this.#context.random.uint32());
+  #draw(name: string, percent: number, source = this.#context.random): FaultContext | null {
+    const random = new SeededRandom(source.uint32());
     return chance(random, percent) && this.#context.audience.parts.has(name)
       ? { ...this.#context, random }
       : null;

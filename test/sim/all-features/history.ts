@@ -226,7 +226,7 @@ class History {
       (_, at) => new Client(`client ${at + 1}`, this.#audience, this.#newRandom(), at >= busyCount),
     ).filter(({ name }) => this.#audience.parts.has(name));
     const { electionTimeoutMs } = this.#swarm;
-    const faults = new Faults({
+    const faults = new Faults(this.#seed, {
       world: this.#world,
       audience: this.#audience,
       causes: this.#causes,

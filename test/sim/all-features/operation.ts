@@ -11,7 +11,7 @@ export const commands = new CommandTable(allCommands);
 
 export type Args = readonly string[];
 
-/** `local` is a command about the connection, which replies OK. */
+/** `local` is a command about the connection, which replies OK, or WAIT. */
 export type OperationKind =
   "command" | "transaction" | "watch" | "local" | "subscribe" | "unsubscribe" | "message";
 

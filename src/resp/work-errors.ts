@@ -3,9 +3,9 @@
 import { humanBytes } from "../base/numbers/human-bytes.ts";
 
 export const workErrors = {
-  // Manual: A read whose leader is lost is sent to one more. If that is lost too, the read may be the cause. Between shards, a failed link counts as a lost leader.
+  // Manual: A read whose leader is lost is sent to one more. If that is lost too, the read may be the cause. A leader whose link fails counts as lost, unless it is known to lead on.
   readGivenUp:
-    "ERR Two leaders were lost or replaced during this read, so it is not sent again. See their logs",
+    "ERR Two leaders were lost or replaced during this read, or their links failed, so it is not sent again. See their logs",
   tooMuchWork:
     "ERR This command, or its transaction, would keep all nodes busy for minutes, and was not run. Split the work, or raise the limit with CONFIG SET script-max-steps",
   // Manual: From feature level 20 on, only for a read.

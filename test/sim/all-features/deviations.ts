@@ -127,7 +127,7 @@ export const acceptedDeviations: readonly Row[] = [
   },
   {
     deviation: "error",
-    cause: "Two leaders are lost during one read, which may be what has killed them.",
+    cause: "Two leaders, or the links to them, are lost during one read, which may be what has killed them.",
     holds: ({ error, had }) => givenUpRead.test(error) && had("server"),
   },
   {

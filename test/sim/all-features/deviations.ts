@@ -47,6 +47,8 @@ export interface Cause {
   toMs: number;
   /** For a loss without other faults: how long the nodes take to notice it. */
   noticeMs?: number;
+  /** For a loss: the process has only hung, and has continued by the end. */
+  hasContinued?: boolean;
 }
 
 /** What a client has seen and the specification does not give, in the words of guarantees.md. */
@@ -86,6 +88,7 @@ const outOfMemory = /^(EXECABORT .*)?OOM /;
 const outOfSpace = /^(EXECABORT .*)?MISCONF /;
 const outage = /^(EXECABORT .*)?(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN) /;
 const notLoggedIn = /^(EXECABORT .*)?(NOPERM|NOAUTH|WRONGPASS) /;
+const noCluster = /^(EXECABORT .*)?NOCLUSTER /;
 const givenUpRead = /^ERR Two leaders were lost/;
 const stoppedScript = /^(EXECABORT .*)?ERR (Script stopped after \d+ steps|This script was stopped at)/;
 
@@ -132,8 +135,10 @@ export const acceptedDeviations: readonly Row[] = [
   },
   {
     deviation: "error",
-    cause: "The client's node has lost its disk, so it knows no user until it has joined again.",
-    holds: ({ connection, error, had }) => notLoggedIn.test(error) && had("no cluster", connection.target),
+    cause:
+      "The client's node has lost its disk, so it knows no user and no cluster until it has joined again.",
+    holds: ({ connection, error, had }) =>
+      (notLoggedIn.test(error) || noCluster.test(error)) && had("no cluster", connection.target),
   },
   {
     deviation: "error",
@@ -230,7 +235,7 @@ const asInRedis: readonly Row[] = [
 export function isDeviating(error: string | null): boolean {
   return (
     error !== null &&
-    [outOfMemory, outOfSpace, outage, stoppedScript, givenUpRead, notLoggedIn].some((pattern) =>
+    [outOfMemory, outOfSpace, outage, stoppedScript, givenUpRead, notLoggedIn, noCluster].some((pattern) =>
       pattern.test(error),
     )
   );
@@ -285,10 +290,16 @@ export class Causes {
     const losses = this.#all.filter(
       (cause) => isOf(cause, "loss", connection.target) && cause.toMs >= fromMs,
     );
-    const noticedMs = Math.min(
-      connection.endedMs + aftermathMs,
-      ...losses.map((cause) => cause.fromMs + (cause.noticeMs ?? aftermathMs)),
+    // A process that continues after a hang learns only then that a client has left. A real one also asks its kernel when that was.
+    const hang = losses.find(
+      (cause) => cause.hasContinued === true && connection.hasLeft && cause.fromMs <= connection.endedMs,
     );
+    const noticedMs =
+      hang?.toMs ??
+      Math.min(
+        connection.endedMs + aftermathMs,
+        ...losses.map((cause) => cause.fromMs + (cause.noticeMs ?? aftermathMs)),
+      );
     const isSpared = !connection.hasLeft && losses.length === 0;
     const scene: Scene = {
       operation,

@@ -122,17 +122,21 @@ export class Faults {
 }
 
 function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
-  const { audience, counts, random, swarm, world } = context;
+  const { audience, causes, counts, random, swarm, world } = context;
   const { electionTimeoutMs } = swarm;
   const isCalm = chance(random, 70);
   const struck = (name: string, isLost: boolean) => {
-    const ends = ["server", ...(isLost ? ["loss"] : [])].map((kind) => beginCause(context, kind, [{ name }]));
+    const end = beginCause(context, "server", [{ name }]);
+    const loss = isLost ? causes.begin("loss", name, world.whole.time.nowMs) : {};
+    const machine = world.whole.machine(name);
+    const { process } = machine;
     // After a calm, the victim gets only pops, so that no write holds them up.
     for (const target of audience.targets()) if (target !== name) audience.quietTargets.delete(target);
     rush(context);
     return () => {
       audience.quietTargets.delete(name);
-      for (const end of ends) end();
+      end();
+      Object.assign(loss, { toMs: world.whole.time.nowMs, hasContinued: machine.process === process });
     };
   };
   const percent = pick(random, [15, 40, 100]);

@@ -141,7 +141,9 @@ class TransactionRun {
 
   get #isUnheard(): boolean {
     const lackCount = this.#findings.rounds?.lackCount ?? 0;
-    return lackCount >= unheardRoundsMax && this.#session.requester.hasGone?.() === true;
+    return (
+      lackCount >= unheardRoundsMax && this.#session.requester.hasGone?.(this.#session.reported) === true
+    );
   }
 
   /** With what it has turned out to need. */

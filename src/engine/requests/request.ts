@@ -3,7 +3,7 @@
 import { ArgumentViews, type GivenArguments } from "../../base/argument-views.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 import { Spares } from "../../base/spares.ts";
-import type { CallReport } from "../call-report.ts";
+import type { CallReport, ReportedCall } from "../call-report.ts";
 import type { DataCommand } from "../command.ts";
 import { type Call, nobody, type Returnable } from "../call.ts";
 import type { CallSlot } from "../slots/ownership.ts";
@@ -51,9 +51,10 @@ export interface Requester {
   readonly isClosed: boolean;
   /**
    * Whether the client of a blocked command has disconnected. It asks the socket, because the event may not have been delivered yet, and
-   * closes the connection if so. Missing for requesters without a connection.
+   * closes the connection if so. It says no while an earlier reply is missing. That is assumed of a client with several requests, unless
+   * `asking` is the oldest. Missing for requesters without a connection.
    */
-  hasGone?(): boolean;
+  hasGone?(asking?: ReportedCall): boolean;
   /** How its blocking command is to end instead of waiting again, because of CLIENT UNBLOCK. */
   readonly unblocking?: "timeout" | "error" | null;
   /** Reads handed to the node and not answered yet. This and the next count are kept by pending-work.ts. */

@@ -131,15 +131,16 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     return this.#queue.unstarted.length > 0;
   }
 
-  hasGone(): boolean {
-    if (!this.isClosed && (this.#inputEnded || platform.hasHungUp(this.fileDescriptor))) this.abandon();
+  hasGone(isForOldest: boolean): boolean {
+    if (!this.isClosed && (this.#inputEnded || platform.hasHungUp(this.fileDescriptor)))
+      this.abandon(isForOldest);
     return this.isClosed;
   }
 
-  /** Ends the connection without a reply to its newest command, unless an earlier one is unanswered. The replies so far still leave. */
-  abandon(): void {
+  /** Ends the connection without a reply to its oldest open command, or else to its only one. The replies so far still leave. */
+  abandon(isForOldest: boolean = false): void {
     if (this.#isSocketGone) return this.close();
-    if (this.isClosed || this.#queue.length > 1 || this.#out.isWithinReply) return;
+    if (this.isClosed || (this.#queue.length > 1 && !isForOldest) || this.#out.isWithinReply) return;
     if (this.#out.sizeBytes === 0) return this.close();
     this.#isAbandoned = true;
     this.#out.drop();

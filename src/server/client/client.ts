@@ -9,6 +9,7 @@ import { releaseArguments } from "../../base/argument-views.ts";
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import { lastingCopyOf } from "../../base/lasting-bytes.ts";
 import { execArgs, namesExec } from "../../commands/transactions/session.ts";
+import type { ReportedCall } from "../../engine/call-report.ts";
 import type { Forwarded, LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import type {
@@ -366,8 +367,8 @@ export class Client implements ClientPort, QueueOwner, Requester {
     return this.#out.isFull || this.#out.keepsTooMuch;
   }
 
-  hasGone(): boolean {
-    return this.connection.hasGone();
+  hasGone(asking?: ReportedCall): boolean {
+    return this.connection.hasGone(asking !== undefined && asking === this.queue.front);
   }
 
   /** `isCurrent`: the answer comes from this node's state as it is now. */

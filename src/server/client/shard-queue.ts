@@ -1,7 +1,8 @@
 // The requester of one client's commands in one shard. It passes every event on to the client's queues (shard-queues.ts).
 
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
-import type { Author, ReplyOutlet, Request, Requester } from "../../engine/requests/request.ts";
+import type { ReportedCall } from "../../engine/call-report.ts";
+import { type Author, type ReplyOutlet, Request, type Requester } from "../../engine/requests/request.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { ShardQueues } from "./shard-queues.ts";
 
@@ -53,8 +54,10 @@ export class ShardQueue implements Requester {
     return this.#queues.client.wait.blocking?.unblocking ?? null;
   }
 
-  hasGone(): boolean {
-    return this.#queues.client.hasGone();
+  hasGone(asking?: ReportedCall): boolean {
+    return this.#queues.client.connection.hasGone(
+      asking instanceof Request && this.#queues.turnOf(asking) === "now",
+    );
   }
 
   answered(sent: Request): void {

@@ -330,3 +330,17 @@ test.each([
     [expected],
   ]);
 });
+
+test("a script that is given up for a half-closed client costs no element of the pops around it", () => {
+  const { world, call } = worldWithChain(200);
+  world.connect("an1").ask("RPUSH {b}jobs one two");
+  const client = world.whole.connect("an1");
+  const replies = [];
+  world.whole.run(10);
+  for (const args of [["LPOP", "{b}jobs"], call, ["LPOP", "{b}jobs"]])
+    client.send(args, (reply) => replies.push(reply?.text));
+  client.endInput();
+  world.whole.run(2000);
+  expect(replies).toEqual(["one", undefined, undefined]);
+  expect(world.connect("an1").ask("LRANGE {b}jobs 0 -1")).toEqual(["[two]"]);
+});

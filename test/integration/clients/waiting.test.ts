@@ -100,7 +100,7 @@ scenario(
     const cluster = await proxied.lend(place);
     for (const node of cluster.nodes) {
       const other = await node.connect();
-      for (const command of ["BLPOP list 0", "XREAD BLOCK 0 STREAMS stream $", "DEBUG SLEEP 60"]) {
+      for (const command of ["BLPOP list 0", "XREAD BLOCK 0 STREAMS stream $", "WAIT 9 0"]) {
         const client = await node.connect();
         const answer = client.ask(...command.split(" ")).catch(() => "gone");
         await blocked(node, 1);
@@ -118,9 +118,10 @@ scenario(
 
       // What is only on its way is answered.
       const last = await node.connect();
-      const answers = last.askAll([["MULTI"], ["RPUSH", "list", "e"], ["EXEC"], ["BLPOP", "list", "0"]]);
+      const lines = ["DEBUG SLEEP 0.05", "MULTI", "RPUSH list e", "EXEC", "BLPOP list 0"];
+      const answers = last.askAll(lines.map((line) => line.split(" ")));
       last.halfClose();
-      expect(await answers).toEqual(["OK", "QUEUED", [1], ["list", "e"]]);
+      expect(await answers).toEqual(["OK", "OK", "QUEUED", [1], ["list", "e"]]);
     }
   },
 );

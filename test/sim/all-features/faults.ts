@@ -36,8 +36,9 @@ export class Faults {
       const context = this.#draw(family.name, family.applies?.(this.#context) === false ? 0 : family.percent);
       if (context !== null) runSteps(whole, this.#repeat(family, context));
     }
+    const ofTools = randomStream(this.#seed, "operator-tools");
     for (const family of operatorTools) {
-      const context = this.#draw(family.name, family.percent, randomStream(this.#seed, family.name));
+      const context = this.#draw(family.name, family.percent, ofTools);
       if (context !== null) runSteps(whole, this.#repeat(family, context));
     }
     const idle = this.#draw("idle time", 40);

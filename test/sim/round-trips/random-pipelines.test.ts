@@ -68,42 +68,47 @@ function changeLeader(shard, random, spared) {
   shard.time.after(300, () => leader.start());
 }
 
-withRedis("random pipelines", (redis) => {
-  test.each(seeds)(
-    "get Redis' replies in Redis' order through changes of the leader (SEED=%d)",
-    async (seed) => {
-      const random = new SeededRandom(seed);
-      const { gateway, world } = new DistantWorld({
-        seed,
-        isWatched: false,
-        shards: 1 + (seed % 2),
-        settings: { "leader-wait-timeout": "10000" },
-      });
-      const [home] = world.shards;
-      const spared = home.machines.filter((_, at) => at === seed % 3);
-      world.talk(gateway, user);
-      world.whole.run(2000);
-      const connections = [gateway, gateway, ...spared, ...spared].map((target, at) => ({
-        talk: world.talk(target, "AUTH app secret"),
-        pipelines: range(rounds * 4, () => pipelineOf(random, `${seed}:${at}:`)),
-      }));
-      for (let round = 0; round < rounds; round++) {
-        const faultAt = random.below(4);
-        for (let step = 0; step < 4; step++) {
-          for (const { pipelines, talk } of connections) talk.send(...pipelines[4 * round + step]);
-          world.whole.run(random.below(roundTripMs));
-          if (step === faultAt) changeLeader(world.shards[random.below(world.shards.length)], random, spared);
+withRedis(
+  "random pipelines",
+  (redis) => {
+    test.each(seeds)(
+      "get Redis' replies in Redis' order through changes of the leader (SEED=%d)",
+      async (seed) => {
+        const random = new SeededRandom(seed);
+        const { gateway, world } = new DistantWorld({
+          seed,
+          isWatched: false,
+          shards: 1 + (seed % 2),
+          settings: { "leader-wait-timeout": "10000" },
+        });
+        const [home] = world.shards;
+        const spared = home.machines.filter((_, at) => at === seed % 3);
+        world.talk(gateway, user);
+        world.whole.run(2000);
+        const connections = [gateway, gateway, ...spared, ...spared].map((target, at) => ({
+          talk: world.talk(target, "AUTH app secret"),
+          pipelines: range(rounds * 4, () => pipelineOf(random, `${seed}:${at}:`)),
+        }));
+        for (let round = 0; round < rounds; round++) {
+          const faultAt = random.below(4);
+          for (let step = 0; step < 4; step++) {
+            for (const { pipelines, talk } of connections) talk.send(...pipelines[4 * round + step]);
+            world.whole.run(random.below(roundTripMs));
+            if (step === faultAt)
+              changeLeader(world.shards[random.below(world.shards.length)], random, spared);
+          }
+          world.whole.runUntil("leaders", () => world.whole.machines.every(({ isRunning }) => isRunning));
+          for (const connection of connections) (connection.replies ??= []).push(...connection.talk.ask());
+          world.whole.runUntil("all nodes at rest", () => world.whole.isAtRest);
         }
-        world.whole.runUntil("leaders", () => world.whole.machines.every(({ isRunning }) => isRunning));
-        for (const connection of connections) (connection.replies ??= []).push(...connection.talk.ask());
-        world.whole.runUntil("all nodes at rest", () => world.whole.isAtRest);
-      }
-      for (const { pipelines, replies } of connections) {
-        const lines = pipelines.flat();
-        const shown = (all) => all.map((reply, at) => `${lines[at]} -> ${reply}`);
-        expect(shown(replies)).toEqual(shown(await repliesOfRedis(redis().socketPath, lines)));
-      }
-    },
-    120_000,
-  );
-});
+        for (const { pipelines, replies } of connections) {
+          const lines = pipelines.flat();
+          const shown = (all) => all.map((reply, at) => `${lines[at]} -> ${reply}`);
+          expect(shown(replies)).toEqual(shown(await repliesOfRedis(redis().socketPath, lines)));
+        }
+      },
+      120_000,
+    );
+  },
+  { release: "redis-7.2" },
+);

@@ -116,6 +116,9 @@ export class HostedNode {
     await Promise.all([this.#relay(child.stdout), this.#relay(child.stderr)]);
     const code = await child.exited;
     this.#child = null;
+    // A node that is starting has no handler for the signal yet.
+    const wasSignalled = child.signalCode === "SIGTERM" || child.signalCode === "SIGINT";
+    if (wasSignalled && this.#isStopping && !this.isListening) return this.#endWith(0);
     this.needsOperator = code > lastingOffset && code < 2 * lastingOffset;
     const status = this.needsOperator ? code - lastingOffset : code;
     if (!this.isListening && status !== 0) this.startFailure = this.lastLine;

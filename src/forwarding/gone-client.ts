@@ -6,6 +6,7 @@ import type { Unblocking } from "../commands/waiting/unblock.ts";
 import { ReplyBuffer } from "../resp/reply-buffer.ts";
 import type { Request, Requester } from "../engine/requests/request.ts";
 import type { UnheardAnswers } from "./unheard-answers.ts";
+import { OpenRequests } from "../engine/requests/open-requests.ts";
 
 /** The part of `ProxyOrigin` that it uses. */
 interface Origin {
@@ -20,9 +21,7 @@ export class GoneClient implements Requester {
   readonly userId: string;
   readonly noTouch = true;
   readonly isClosed = true;
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
+  readonly open = new OpenRequests();
   readonly #origin: Origin;
   readonly #unheard: Pick<UnheardAnswers, "add">;
 

@@ -35,7 +35,7 @@ import {
 } from "./kept-replies.ts";
 import { callerOf, Request, type Requester } from "../engine/requests/request.ts";
 import { deferredId, type WaitingCall, waitingCallBytes } from "./waiting-call.ts";
-import { pendingHere } from "../engine/requests/pending-work.ts";
+import { OpenRequests } from "../engine/requests/open-requests.ts";
 import { encodeReport } from "./report-codec.ts";
 import { takeFrom } from "../peer/flow/client-queue.ts";
 import type { ProxyTargetOptions, TargetSession } from "./proxy-target-options.ts";
@@ -172,7 +172,7 @@ class SessionClients {
   }
 
   get hasOpenRequests(): boolean {
-    return this.#clients.values().some((client) => pendingHere(client) > 0);
+    return this.#clients.values().some((client) => client.open.count > 0);
   }
 
   close(clientId: number): void {
@@ -208,9 +208,7 @@ class ProxiedClient implements Requester, Recipient {
   userId = "";
   confirmsReads = false;
   readonly reply = new ReplyBuffer(undefined, 0);
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
+  readonly open = new OpenRequests();
   readonly #options: ProxyTargetOptions;
   readonly #session: TargetSession;
   #waiting: ProxyRequest[] = [];
@@ -438,7 +436,7 @@ class ProxiedClient implements Requester, Recipient {
   /** False when the item must wait for answers that are still open. */
   #submit(item: ProxyRequest): boolean {
     // A read runs as the user that its requester has at that time.
-    if (this.#awaitsQuery || (item.user !== this.userId && pendingHere(this) > 0)) return false;
+    if (this.#awaitsQuery || (item.user !== this.userId && this.open.count > 0)) return false;
     const standing = this.#options.standing();
     const isLate = item.term !== 0 && item.term !== this.#options.term();
     if (this.#refusing || isLate || standing === "refuse") return this.#sendBack(item);
@@ -481,7 +479,7 @@ class ProxiedClient implements Requester, Recipient {
   /** False if a gateway's request has to wait for earlier ones. The reads that the gateway confirms have a queue of their own. */
   #mayFollowReads(item: ProxyRequest, { isWrite }: FoundCommand): boolean {
     const confirms = !isWrite && this.#session.gateway!.confirms(item);
-    if (confirms !== this.confirmsReads ? pendingHere(this) > 0 : confirms && this.pendingWrites > 0)
+    if (confirms !== this.confirmsReads ? this.open.count > 0 : confirms && this.open.hasBatched)
       return false;
     this.confirmsReads = confirms;
     return true;
@@ -530,7 +528,7 @@ class ProxiedClient implements Requester, Recipient {
   }
 
   get #awaitsQuery(): boolean {
-    return (this.#endsWithQuery &&= pendingHere(this) > 0);
+    return (this.#endsWithQuery &&= this.open.count > 0);
   }
 
   #redirectionOf(call: Pick<Request, "command" | "args" | "dbIndex">): string | null {
@@ -539,7 +537,7 @@ class ProxiedClient implements Requester, Recipient {
 
   /** Returns the command once all earlier ones are answered; later ones are then returned too. Another shard gets a redirect for the first. */
   #sendBack(item: ProxyRequest): boolean {
-    if (pendingHere(this) > 0) return false;
+    if (this.open.count > 0) return false;
     const getsRedirect = this.#isOfOtherShard && !this.#refusing && this.#session.gateway === undefined;
     this.#refusing = true;
     const found = getsRedirect ? this.#options.commands.lookup(item.args) : null;
@@ -554,7 +552,7 @@ class ProxiedClient implements Requester, Recipient {
 
   /** False when answers to what went before are still open. */
   #answerError(item: ProxyRequest, error: string, refused?: Request): boolean {
-    if (pendingHere(this) > 0) return false;
+    if (this.open.count > 0) return false;
     if (refused !== undefined) this.#sendReport(item.requestId, refused);
     if (item.term !== 0 && this.#session.sender.rules.acknowledgesPops) this.#awaitReceipt(item.requestId);
     this.reply.error(error);

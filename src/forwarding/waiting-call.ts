@@ -6,6 +6,7 @@ import { ReplyParser } from "../resp/reply-parser.ts";
 import { encodeRequest } from "../resp/request-encoder.ts";
 import { ReplyBuffer } from "../resp/reply-buffer.ts";
 import type { Request, Requester } from "../engine/requests/request.ts";
+import { OpenRequests } from "../engine/requests/open-requests.ts";
 
 /** The number of a write that is blocked on the leader alone. With -1, a write is about to be returned. */
 export const deferredId = -2;
@@ -39,9 +40,7 @@ export class AdoptedWait implements Requester {
   readonly noTouch = false;
   /** The client has gone, and the state of this node alone tells what comes of its command. */
   readonly isClosed: boolean;
-  pendingReads = 0;
-  pendingWrites = 1;
-  batchNumber = 0;
+  readonly open = new OpenRequests();
   readonly #answered: (encoded: Uint8Array) => void;
   readonly #dropped: (args: readonly string[]) => void;
   #limit: { readonly bytesMax: number; readonly exceeded: () => void } | null = null;

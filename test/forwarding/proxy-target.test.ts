@@ -50,7 +50,7 @@ class Target {
     outcomesOf: () => [],
     unblock: (_requester, _how, done) => done(false),
     submitRead: (request) => {
-      request.requester.pendingReads++;
+      request.requester.open.put(request, "reads");
       this.submitted.push(request);
     },
     users: () => this.users,
@@ -60,7 +60,7 @@ class Target {
     writeRefusal: ({ command: { name } }) => (name === this.tooNew ? `ERR ${name} is too new` : null),
     submitWrite: (request) => {
       if (!this.takesWrites) return false;
-      request.requester.pendingWrites++;
+      request.requester.open.put(request, "batch");
       this.submitted.push(request);
       return true;
     },
@@ -105,8 +105,7 @@ class Target {
   #takeOldest(): Request {
     const request = this.submitted.shift();
     if (request === undefined) throw new Error("nothing is under way");
-    if (request.isWrite) request.requester.pendingWrites--;
-    else request.requester.pendingReads--;
+    request.requester.open.remove(request);
     return request;
   }
 }

@@ -477,15 +477,15 @@ export const protections: readonly Protection[] = [
     ],
   },
   {
-    name: "pops-logged-apart",
-    summary: "a deferred pop is logged without the earlier ones on its other keys",
+    name: "pops-logged-out-of-order",
+    summary: "deferred pops are logged in another order than they came",
     testFile: idlePops,
     title: "in their order, whether",
     edits: [
       {
-        file: "node/requests/pop-index.ts",
-        find: "if (!found.has(pop)) for (const other of pop.keys) reached.add(other);",
-        replace: nothing,
+        file: "node/replica/deferred-pops.ts",
+        find: "of this.#pops.values())",
+        replace: "of [...this.#pops.values()].reverse())",
       },
     ],
   },

@@ -5,6 +5,7 @@ import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { Request, type Requester } from "../../src/engine/requests/request.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
+import { OpenRequests } from "../../src/engine/requests/open-requests.ts";
 
 export const commands = new CommandTable(allCommands);
 
@@ -13,9 +14,7 @@ export class RecordingRequester implements Requester {
   readonly noTouch = false;
   readonly isClosed = false;
   readonly reply = new ReplyBuffer();
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
+  readonly open = new OpenRequests();
   /** `GET a: $1 …` for an answer, `GET a taken back`, in the order of the calls. */
   readonly events: string[] = [];
 

@@ -8,6 +8,7 @@ import { Indexing } from "../../src/node/search/indexing.ts";
 import { NodeState } from "./node-state.ts";
 import { unlimitedMemory } from "../../src/base/memory-budget.ts";
 import { Config } from "../../src/config/config.ts";
+import { OpenRequests } from "../../src/engine/requests/open-requests.ts";
 
 const commands = new CommandTable(allCommands);
 
@@ -31,7 +32,7 @@ function slowNode() {
     memoryBudget: unlimitedMemory,
     offerHeld: () => offers.count++,
   });
-  const requester = { pendingWrites: 0 };
+  const requester = { open: new OpenRequests() };
   const holds = (...args) => indexing.holds({ ...commands.lookup(args), args, requester });
   const write = (count) => {
     for (let at = 0; at < count; at++) state.ask(["HSET", `doc:${at}`, "n", "1"]);

@@ -14,6 +14,7 @@ import { sized } from "../support/long-tests.ts";
 import { silentLogger } from "../support/silent-logger.ts";
 import { NodeState } from "./node-state.ts";
 import { pick } from "./random-writes.ts";
+import { OpenRequests } from "../../src/engine/requests/open-requests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const commands = new CommandTable(allCommands);
@@ -49,7 +50,7 @@ function slowNode(settings = []) {
     return indexesOf(state.keyspace).named(name);
   };
   const holds = (...args) =>
-    indexing.holds({ ...commands.lookup(args), args, requester: { pendingWrites: 0 } });
+    indexing.holds({ ...commands.lookup(args), args, requester: { open: new OpenRequests() } });
   return { state, create, stepWhile, holds, runs };
 }
 

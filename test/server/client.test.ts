@@ -332,7 +332,7 @@ describe("the end of a connection", () => {
     await until(() => forgotten.length === 1);
     expect(server.clientCount).toBe(0);
     router.answerAll();
-    expect(forgotten[0]!.pendingWrites).toBe(0);
+    expect(forgotten[0]!.open.count).toBe(0);
     router.holds = false;
     const next = await serving!.connect();
     expect(plain(await next.ask("GET", "a"))).toBe("1");

@@ -52,7 +52,7 @@ export class ToyRouter implements Dispatcher {
     if (this.stalls) return "waits";
     const request = new Request(client, found.command, args, client.dbIndex, found.isWrite);
     this.taken++;
-    client.pendingWrites++;
+    client.open.put(request, "batch");
     this.pending.push(request);
     client.place(request);
     client.began(request);
@@ -66,7 +66,7 @@ export class ToyRouter implements Dispatcher {
     this.#state.beginEntry({ index: this.#index, stampMs: this.#clock.wallMs(), term: 1 });
     for (const request of this.pending.splice(0)) {
       this.#state.run(request, request.requester.reply);
-      request.requester.pendingWrites--;
+      request.requester.open.remove(request);
       request.requester.answered(request);
     }
     this.#applied(this.#state.keyspace.definitions);
@@ -75,7 +75,7 @@ export class ToyRouter implements Dispatcher {
   /** Gives everything that waits back, as a node does that has lost leadership. */
   takeAllBack(): void {
     for (const request of this.pending.splice(0)) {
-      request.requester.pendingWrites--;
+      request.requester.open.remove(request);
       request.requester.takeBack(request);
     }
   }

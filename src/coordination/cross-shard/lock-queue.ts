@@ -228,7 +228,7 @@ export class LockQueue {
   #dropAnswered(): boolean {
     const { size } = this.#proposed;
     for (const [request, footprint] of this.#proposed) {
-      if (request.requester.pendingWrites > 0) continue;
+      if (request.requester.open.hasBatched) continue;
       this.#proposed.delete(request);
       this.#proposedKeys.delete(footprint);
     }

@@ -7,6 +7,7 @@ import type { CommandTable } from "../table.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
 import { type Author, type Disposition, type Done, Request, type Requester } from "./request.ts";
+import { OpenRequests } from "./open-requests.ts";
 
 /** `encoded` is valid during the call, and null if the request was returned unexecuted. `isFromHere`: this node has executed it. */
 type Replied = (encoded: Uint8Array | null, request: Request, isFromHere: boolean) => void;
@@ -18,9 +19,7 @@ export class OwnCall implements Requester {
   noTouch = true;
   author: Author | null = null;
   isClosed = false;
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
+  readonly open = new OpenRequests();
   replied: Replied;
 
   constructor(replied: Replied) {

@@ -1,6 +1,7 @@
 // One data command on its way through the node, and what the node needs to know about its sender.
 
 import { ArgumentViews, type GivenArguments } from "../../base/argument-views.ts";
+import { assert } from "../../base/assert.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 import { Spares } from "../../base/spares.ts";
 import type { CallReport, ReportedCall } from "../call-report.ts";
@@ -13,6 +14,7 @@ import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { noPins, type Pins } from "../../shard-state/pins.ts";
+import type { Lane, OpenRequests } from "./open-requests.ts";
 import type { Remainder } from "../ports/continuation.ts";
 
 /** What becomes of a data command that comes in now. A gateway has only `proxy` and `wait`. */
@@ -57,12 +59,7 @@ export interface Requester {
   hasGone?(asking?: ReportedCall): boolean;
   /** How its blocking command is to end instead of waiting again, because of CLIENT UNBLOCK. */
   readonly unblocking?: "timeout" | "error" | null;
-  /** Reads handed to the node and not answered yet. This and the next count are kept by pending-work.ts. */
-  pendingReads: number;
-  /** Writes, and reads queued behind them, handed to the node and not answered yet. */
-  pendingWrites: number;
-  /** The number of the last batch that has one of its writes. The node sets it. */
-  batchNumber: number;
+  readonly open: OpenRequests;
   /** The answer to `request` has just been written to `reply`. */
   answered(request: Request): void;
   /** `request` waits for a key, as number `waiterId` in the state; `answered` or `takeBack` comes some time. A deferred pop is reported again once it is logged. */
@@ -132,6 +129,8 @@ export class Request implements Call {
   standsForRead = false;
   /** It is a write that the leader has kept out of its log (node/replica/deferred-pops.ts). */
   isDeferred = false;
+  /** Null unless it is among the open requests of its requester. */
+  lane: Lane | null = null;
   slot: CallSlot | null = null;
   slots: readonly number[] | null = null;
   slotPins: Pins = noPins;
@@ -204,6 +203,7 @@ export class Request implements Call {
 
   /** The request has been answered, or was not taken. Unless `args` has been read, it is reused, and nobody may use it any more. */
   release(): void {
+    assert(this.lane === null, "no open request to be reused");
     if (this.views === null) return;
     this.#releaseViews();
     if (this.#args !== null) return;
@@ -233,7 +233,7 @@ export class Request implements Call {
 export function takeReadsOf(reads: Request[], requester: Requester): Request[] | null {
   // They are nearly always the last ones.
   let from = reads.length;
-  for (let left = requester.pendingReads; left > 0;) {
+  for (let left = requester.open.readCount; left > 0;) {
     if (--from < 0) return null;
     if (reads[from]!.requester === requester) left--;
   }

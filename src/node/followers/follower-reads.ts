@@ -18,7 +18,7 @@ import type { Raft } from "../../raft/raft.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { ProxyOrigin } from "../../forwarding/proxy-origin.ts";
 import { type Request, type Requester, takeReadsOf } from "../../engine/requests/request.ts";
-import { readBegan, readEnded, readsLeft } from "../../engine/requests/pending-work.ts";
+import { handBack } from "../../engine/requests/open-requests.ts";
 
 /** How long reads wait for entries that the leader has and this node has not applied; beyond that it counts as lagging. */
 const lagMsMax = 50;
@@ -84,12 +84,12 @@ export class FollowerReads {
       command.waits?.(request.args) === true ||
       this.#member.indexing.isBehindFor(request);
     if (!isForLeader && this.#answersReadsOf(requester)) {
-      readBegan(requester);
+      requester.open.put(request, "reads");
       this.#gathered.push(request);
       this.#schedule();
       return true;
     }
-    if (requester.pendingReads > 0 && !this.#passOnGathered(requester)) return false;
+    if (requester.open.readCount > 0 && !this.#passOnGathered(requester)) return false;
     if (!this.#member.proxyOrigin.submit(request, this.#member.raft.leaderId)) return false;
     this.#returned.delete(requester);
     return true;
@@ -113,7 +113,7 @@ export class FollowerReads {
       this.#gathered.push(...own);
       return false;
     }
-    readsLeft(requester);
+    for (const read of own) requester.open.remove(read);
     return true;
   }
 
@@ -235,9 +235,8 @@ export class FollowerReads {
     this.#gathered = this.#gathered.filter(stays);
     if (this.#asked.length === 0) this.#answer = null;
     for (const read of reads.filter((each) => !stays(each))) {
-      readEnded(read.requester);
       this.#returned.add(read.requester);
-      read.requester.takeBack(read);
+      handBack(read);
     }
     this.#schedule();
   }

@@ -15,7 +15,6 @@ import type { LogIndex, Message } from "../../raft/types.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 import type { OpenQueries } from "../replica/open-queries.ts";
-import { readBegan } from "../../engine/requests/pending-work.ts";
 
 export interface StaleReadsOptions {
   readonly raft: Pick<Raft, "role" | "currentTerm" | "termAt">;
@@ -69,7 +68,7 @@ export class StaleReads {
       if (command.queriedIndex === undefined || queries === undefined)
         stateMachine.read(request, reply, { nowMs, noTouch, user: userId });
       else if (!queries.begin(request, nowMs)) {
-        readBegan(requester);
+        requester.open.put(request, "reads");
         return "later";
       }
       return true;

@@ -77,8 +77,8 @@ export class Eviction {
     this.isHolding =
       this.#openCount > 0 &&
       !isWrite &&
-      requester.pendingWrites === 0 &&
-      requester.batchNumber >= this.#causingBatch;
+      !requester.open.hasBatched &&
+      requester.open.batchNumber >= this.#causingBatch;
     this.#isAwaited ||= this.isHolding;
     return this.isHolding;
   }

@@ -3,9 +3,10 @@
 //
 //   submitted ──► confirmed, and earlier writes applied ──► runs as a read ──► answered
 //       │                     │                                   └──────────► blocked on this node alone, like XREAD (read-timeouts.ts)
-//       └─────────────────────┴───────────────────────────────────────┴──────► logged, before a write that may use its keys
+//       └─────────────────────┴───────────────────────────────────────┴──────► logged
 //
-// So the log has every blocked client before the write that serves it, in the order of arrival. docs/internals/safety.md has the argument.
+// In any doubt, such as before a write that may use the key of a pop, all pops are logged in the order of their arrival. So the log has every
+// blocked client before the write that serves it. docs/internals/safety.md has the argument.
 
 import { assert } from "../../base/assert.ts";
 import { argumentsOf, givenIn } from "../../base/argument-views.ts";
@@ -16,16 +17,16 @@ import { keysOf } from "../../engine/keys-of.ts";
 import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import { timeoutMsOf } from "../../engine/requests/call-timeout.ts";
 import { ownWrite } from "../../engine/requests/own-call.ts";
-import { pendingHere, readBegan, readEnded } from "../../engine/requests/pending-work.ts";
+import { endAnswered, handBack } from "../../engine/requests/open-requests.ts";
 import type { PassedFrom, Request, Requester } from "../../engine/requests/request.ts";
 import { allKeysOf } from "../../engine/slots/confined-calls.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
 import { argsForTheRest } from "../../keyspace/waiters.ts";
 import type { Raft } from "../../raft/raft.ts";
+import type { LogIndex } from "../../raft/types.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { Intake } from "../requests/intake.ts";
-import { DeferredPop, PopIndex } from "../requests/pop-index.ts";
 import type { Fullness } from "./fullness.ts";
 import type { LogTime } from "./log-time.ts";
 import type { Reads } from "./reads.ts";
@@ -49,12 +50,22 @@ export interface DeferredPopsOptions {
   readonly wake: () => void;
 }
 
-/**
- * After so many other writes, all pops join the log. If the writes came within `busyMs`, none is deferred for as long again: a busy log
- * gains little, and each write would have to look up its keys.
- */
+/** One write that is not in the log, until it is answered, logged or handed back. */
+interface DeferredPop {
+  readonly request: Request;
+  /** All that it names, including the destination of a move. */
+  readonly keys: readonly string[];
+  /** It runs once this entry is applied and this round of heartbeats is confirmed; null until they are known. */
+  index: LogIndex | null;
+  round: number | null;
+  /** Its number as a blocked read; 0 until it has run. */
+  waiterId: number;
+}
+
+/** So many writes may pass the pops. A busy log gains little from deferring, and each write has to look up its keys. */
 const passingWritesMax = 256;
-const busyMs = 1000;
+/** Beyond so many names of keys, no write may pass. */
+const keysMax = 10_000;
 /**
  * A forwarded pop with a longer timeout is logged with the next write of any key. If the leader is lost, the sender must learn that the pop
  * was not executed, and a replica cannot tell that of the time before its snapshot (forwarding/kept-replies.ts).
@@ -67,25 +78,25 @@ const noOperation: readonly string[] = [unblockCommand.name, "0", "drop"];
 export class DeferredPops {
   readonly uncommitted: UncommittedPops;
   readonly #options: DeferredPopsOptions;
-  readonly #pops = new PopIndex();
-  /** Those that have not run yet, and the forwarded ones with long timeouts; each in the order of arrival. */
+  /** In the order of arrival. A requester has one at most. */
+  readonly #pops = new Map<Requester, DeferredPop>();
+  /** Those that have not run yet. */
   readonly #new = new Set<DeferredPop>();
-  readonly #longForwarded = new Set<DeferredPop>();
+  /** The keys that pops have named, in any database, since there last were no pops. */
+  readonly #keys = new Set<string>();
+  /** How many more writes of other keys may pass. */
+  #passesLeft = passingWritesMax;
   readonly #seenTimes: SeenTimeWriter;
   /** The requesters that were told that they are blocked before their pop was logged. */
   readonly #blockedEarly = new WeakSet<Requester>();
   /** See `logAsReturned`. */
   #returned: PassedFrom[] = [];
-  #passingCount = 0;
-  #passingSinceMs = 0;
-  /** On the monotonic clock; 0 while the log is not busy. */
-  #busyUntilMs = 0;
 
   constructor(options: DeferredPopsOptions) {
     this.#options = options;
     this.uncommitted = new UncommittedPops(options);
     this.#seenTimes = new SeenTimeWriter(options);
-    options.blocked.readEnded = (requester) => this.#remove(this.#pops.of(requester));
+    options.blocked.readEnded = (requester) => this.#remove(requester);
   }
 
   /** A turn may take some pop further. */
@@ -104,19 +115,18 @@ export class DeferredPops {
 
   /** Logs the requester's pop, if it has one, so that its next request can follow. */
   logOf(requester: Requester): void {
-    const pop = this.#pops.size === 0 ? undefined : this.#pops.of(requester);
-    if (pop !== undefined) this.#logConnected(pop.keys);
+    if (this.#pops.size > 0 && this.#pops.has(requester)) this.#logAll();
   }
 
   /** The requester has gone. A pop that has not run yet goes the way of any write. */
   forget(requester: Requester): void {
-    if (this.#pops.of(requester)?.waiterId === 0) this.logOf(requester);
+    if (this.#pops.get(requester)?.waiterId === 0) this.#logAll();
   }
 
   /** If the requester's blocked pop is on its way into the log: calls `then` once it has been applied, and returns true. */
   afterLogging(requester: Requester, then: () => void): boolean {
     const { blocked, intake, wake } = this.#options;
-    if (requester.pendingWrites === 0 || blocked.waiterIdOf(requester) !== 0) return false;
+    if (!requester.open.hasBatched || blocked.waiterIdOf(requester) !== 0) return false;
     if (!this.#blockedEarly.delete(requester)) return false;
     intake.addWrite(ownWrite(unblockCommand, noOperation, then));
     wake();
@@ -137,7 +147,7 @@ export class DeferredPops {
         if (intake.isBatchEmpty) pop.index ??= raft.lastIndex;
         pop.round ??= reads.requestRound();
         // The writes before it may never be applied, and it gets their error.
-        if (pop.round === null || fullness.refusesWrites) this.#logConnected(pop.keys);
+        if (pop.round === null || fullness.refusesWrites) this.#logAll();
       }
     }
     if (this.#returned.length > 0 && intake.isBatchEmpty) this.#logReturned();
@@ -153,7 +163,7 @@ export class DeferredPops {
       if ((pop.index ?? Infinity) > stateMachine.appliedIndex) break;
       if (!reads.isConfirmed(pop.round ?? Infinity)) continue;
       if (this.#mayRunAsRead(pop)) this.#runAsRead(pop);
-      else this.#logConnected(pop.keys);
+      else this.#logAll();
       hasRun = true;
     }
     return hasRun;
@@ -163,10 +173,9 @@ export class DeferredPops {
   deposed(): void {
     this.#returned = [];
     this.#options.stateMachine.keyspace.seenTimes.clear();
-    for (const pop of [...this.#new]) {
-      this.#remove(pop);
-      readEnded(pop.request.requester);
-      pop.request.requester.takeBack(pop.request);
+    for (const { request } of [...this.#new]) {
+      this.#remove(request.requester);
+      handBack(request);
     }
   }
 
@@ -174,11 +183,9 @@ export class DeferredPops {
 
   /** Only a guess, because earlier writes may be unapplied, and a command may be running. */
   #mayDefer(request: Request): boolean {
-    const { clock, fullness, stateMachine } = this.#options;
+    const { fullness, stateMachine } = this.#options;
     const { requester, returnable } = request;
-    if (pendingHere(requester) > 0 || returnable !== "no" || requester.needsLoggedPops === true) return false;
-    if (this.#busyUntilMs > 0 && clock.monotonicMs() < this.#busyUntilMs) return false;
-    this.#busyUntilMs = 0;
+    if (requester.open.count > 0 || returnable !== "no" || requester.needsLoggedPops === true) return false;
     return stateMachine.keyspace.rules.defersPops && !fullness.refusesWrites && this.#findsNothing(request);
   }
 
@@ -191,11 +198,13 @@ export class DeferredPops {
     request.keepOnlyStrings();
     const { args, command, origin, requester } = request;
     const keys = keysOf(command, args).map((at) => args[at]!);
-    const pop = new DeferredPop(request, keys);
-    readBegan(requester);
-    this.#pops.add(pop);
+    const pop: DeferredPop = { request, keys, index: null, round: null, waiterId: 0 };
+    requester.open.put(request, "reads");
+    this.#pops.set(requester, pop);
     this.#new.add(pop);
-    if (origin !== null && (timeoutMsOf(request) ?? 0) > forwardedTimeoutMsMax) this.#longForwarded.add(pop);
+    const isLong = origin !== null && (timeoutMsOf(request) ?? 0) > forwardedTimeoutMsMax;
+    if (isLong || this.#keys.size > keysMax) this.#passesLeft = 0;
+    else for (const key of keys) this.#keys.add(key);
   }
 
   /** False also where a logged command may be refused, or a write could serve it without naming its keys. */
@@ -223,66 +232,53 @@ export class DeferredPops {
     assert(stateMachine.keyspace.revision === revision, "a pop that is not logged to change nothing");
     request.tookMs = clock.monotonicMs() - startMs;
     if (pop.waiterId === 0) {
-      this.#remove(pop);
-      readEnded(requester);
-      return requester.answered(request);
+      this.#remove(requester);
+      return endAnswered(request);
     }
     blocked.add(pop.waiterId, request);
     if (requester.isClosed) stateMachine.endRead(pop.waiterId, "drop");
   }
 
-  #remove(pop: DeferredPop | undefined): void {
-    if (pop === undefined) return;
-    this.#pops.delete(pop);
-    this.#new.delete(pop);
-    this.#longForwarded.delete(pop);
+  #remove(requester: Requester): void {
+    this.#new.delete(this.#pops.get(requester)!);
+    if (!this.#pops.delete(requester) || this.#pops.size > 0) return;
+    this.#keys.clear();
+    this.#passesLeft = passingWritesMax;
   }
 
   // ── Logging ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
   #logBefore(write: Request): void {
-    const { clock, commands, fullness } = this.#options;
+    const { commands, fullness } = this.#options;
     // It is about to be refused.
     if (fullness.refusesWrites) return;
-    const nowMs = clock.monotonicMs();
-    if (this.#passingCount++ === 0) this.#passingSinceMs = nowMs;
-    const isFull = this.#passingCount === passingWritesMax;
-    if (isFull) this.#passingCount = 0;
-    if (isFull && nowMs - this.#passingSinceMs < busyMs) this.#busyUntilMs = nowMs + busyMs;
-    const keys = isFull ? null : allKeysOf(commands, write);
+    const keys = this.#passesLeft-- > 0 ? allKeysOf(commands, write) : null;
     this.#seenTimes.log(keys);
-    if (keys === null) return this.#log(this.#pops.all());
-    this.#logConnected(keys);
-    for (const pop of this.#longForwarded) this.#logConnected(pop.keys);
+    if (keys === null || keys.some((key) => this.#keys.has(key))) this.#logAll();
   }
 
-  #logConnected(keys: readonly string[]): void {
-    this.#log(this.#pops.connectedTo(keys));
-  }
-
-  #log(pops: readonly DeferredPop[]): void {
+  #logAll(): void {
     const { blocked, intake, stateMachine, time, wake } = this.#options;
     const { waiters } = stateMachine.keyspace;
-    for (const pop of pops) {
-      const { request, waiterId } = pop;
+    for (const { request, waiterId } of this.#pops.values()) {
       const waiter = waiters.get(waiterId);
       assert(
-        request.isDeferred && pendingHere(request.requester) === 1,
+        request.isDeferred && request.requester.open.count === 1,
         "a deferred pop to be its requester's only request",
       );
-      this.#remove(pop);
+      this.#remove(request.requester);
       if (waiter !== undefined) {
         request.args = argsForTheRest(waiter.wait, time.nowMs());
         this.uncommitted.add(request, waiter.wait.deadlineMs - time.nowMs());
         waiters.remove(waiter);
         blocked.release(waiterId);
         this.#blockedEarly.add(request.requester);
-      }
+      } else request.requester.open.remove(request);
       request.isDeferred = false;
-      readEnded(request.requester);
       intake.addWrite(request);
       wake();
     }
+    this.#passesLeft = passingWritesMax;
   }
 
   /** Every replica returns a command unexecuted that continues a sequence before the entry has begun one (`Call.returnable`). */

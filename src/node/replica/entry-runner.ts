@@ -16,7 +16,7 @@ import { openQueryId, type Reads } from "./reads.ts";
 import type { Request, Requester } from "../../engine/requests/request.ts";
 import { prefetch } from "../../state-machine/key-prefetch.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
-import { becameRead, writeEnded } from "../../engine/requests/pending-work.ts";
+import { endAnswered, handBack } from "../../engine/requests/open-requests.ts";
 import type { WriteTrace } from "../requests/write-trace.ts";
 
 export interface EntryRunnerOptions {
@@ -124,22 +124,19 @@ export class EntryRunner {
       const endMs = clock.monotonicMs();
       request.tookMs = endMs - startMs;
       startMs = endMs;
-      if (waiterId === openQueryId) becameRead(requester);
-      else if (waiterId === returnedId) {
-        writeEnded(requester);
-        requester.takeBack(request);
-      } else if (waiterId !== 0) {
-        blocked.addFromBatch(waiterId, request);
+      if (waiterId === openQueryId) requester.open.put(request, "reads");
+      else if (waiterId === returnedId) handBack(request);
+      else if (waiterId !== 0) {
+        blocked.add(waiterId, request);
         if (requester.isClosed) forget(requester);
       } else {
         if (unheard !== null) blocked.unheard.add(request, unheard.takeAll());
         request.endsSequence = isStopped;
-        writeEnded(requester);
-        requester.answered(request);
+        endAnswered(request);
       }
       stopped = isStopped ? requester : stopped;
       // A requester gets all that is returned in one turn, or it would send some of it again before the rest.
-      if (endMs >= this.#untilMs && (stopped?.pendingWrites ?? 0) === 0) break;
+      if (endMs >= this.#untilMs && stopped?.open.hasBatched !== true) break;
     }
     return this.#at === requests.length;
   }

@@ -8,7 +8,6 @@ import { errorFor } from "../../resp/errors.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import type { LogRoom } from "./log-room.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
-import { pendingHere, writeBegan } from "../../engine/requests/pending-work.ts";
 
 export class Fullness {
   readonly #raft: Raft;
@@ -62,9 +61,9 @@ export class Fullness {
     const { requester } = request;
     const refusedCount = this.#refused.at(-1)?.requester === requester ? this.#lastCount : 0;
     // A read behind a refused write may have joined a batch, where it counts as a write.
-    if (pendingHere(requester) > refusedCount) return false;
+    if (requester.open.count > refusedCount) return false;
     this.#lastCount = refusedCount + 1;
-    writeBegan(requester);
+    requester.open.put(request, "batch");
     this.#refused.push(request);
     return true;
   }

@@ -12,7 +12,7 @@ import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
-import { readEnded } from "../../engine/requests/pending-work.ts";
+import { endAnswered } from "../../engine/requests/open-requests.ts";
 import type { Request, Requester } from "../../engine/requests/request.ts";
 import type { Config } from "../../config/config.ts";
 
@@ -203,11 +203,9 @@ class OpenQuery implements Continuation {
   }
 
   #end(): void {
-    const { requester } = this.#request;
     this.isAnswered = true;
     if (!this.isLate) return;
-    readEnded(requester);
-    requester.answered(this.#request);
+    endAnswered(this.#request);
     this.#queries.options.events.repliesWritten();
   }
 }

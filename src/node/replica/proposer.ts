@@ -9,7 +9,8 @@ import { allowanceBytes } from "../../state-machine/allowance-codec.ts";
 import type { GroupCommit } from "../requests/group-commit.ts";
 import type { Batch, Intake } from "../requests/intake.ts";
 import { Proposal, type ProposalQueue } from "../requests/proposal-queue.ts";
-import { answerUnknown, answerWithError, takeBackWrites } from "../requests/refusals.ts";
+import { answerUnknown, answerWithError } from "../requests/refusals.ts";
+import { handBack } from "../../engine/requests/open-requests.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import type { Fullness } from "./fullness.ts";
 import type { LogTime } from "./log-time.ts";
@@ -107,7 +108,7 @@ export class Proposer {
       if (proposed === "too-much-uncommitted") this.#throttledAtIndex = raft.commitIndex;
       events.changed();
       // Later batches are handed back too, so that each requester's writes keep their order.
-      return takeBackWrites([...requests, ...intake.takeAll()]);
+      return [...requests, ...intake.takeAll()].forEach(handBack);
     }
     groupCommit.proposed(proposed.index);
     this.#proposals.push(new Proposal(proposed.index, proposed.term, requests));
@@ -124,7 +125,7 @@ export class Proposer {
     let lost: Proposal | null;
     while ((lost = this.#proposals.takeOverwritten(index, term, lostTerm)) !== null) {
       lostTerm = Math.max(lostTerm, lost.term);
-      if (lostTerm > 0 && this.#options.config.get("standalone")) takeBackWrites(lost.requests);
+      if (lostTerm > 0 && this.#options.config.get("standalone")) lost.requests.forEach(handBack);
       else answerUnknown(lost);
     }
     return this.#proposals.takeApplied(index, term)?.requests ?? null;
@@ -146,7 +147,7 @@ export class Proposer {
 
   /** This node no longer leads: writes that were not proposed yet may be sent elsewhere. */
   deposed(): void {
-    takeBackWrites(this.#options.intake.takeAll());
+    this.#options.intake.takeAll().forEach(handBack);
     this.#stalledSinceMs = this.#options.clock.monotonicMs();
   }
 

@@ -24,7 +24,7 @@ import type { Request, Requester } from "../../engine/requests/request.ts";
 import { prefetch } from "../../state-machine/key-prefetch.ts";
 import type { LogTime } from "./log-time.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
-import { readBegan, readEnded } from "../../engine/requests/pending-work.ts";
+import { endAnswered, handBack } from "../../engine/requests/open-requests.ts";
 import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 import { OpenQueries, type OpenQueriesOptions } from "./open-queries.ts";
 import { ReadPrefetch, type ReadPrefetchOptions } from "./read-prefetch.ts";
@@ -153,7 +153,7 @@ export class Reads {
     if (this.#raft.hasReady) this.#wake();
     const nowMs = this.#clock.wallMs();
     if (!isLeading || nextDeadlineMs <= nowMs) return false;
-    readBegan(read.requester);
+    read.requester.open.put(read, "reads");
     this.#isAnsweringAtOnce = true;
     this.#atOnceMs -= this.#answerOne(read, this.run(read, nowMs), startMs) - startMs;
     this.#isAnsweringAtOnce = false;
@@ -178,7 +178,7 @@ export class Reads {
     // The clock is read after the reads have arrived: a lease may have ended while this process was stalled.
     const round = requestRead(this.#raft, this.proof(), this.#clock.monotonicMs());
     if (round === null || !this.#raft.canServe)
-      takeBack(unready.size === 0 ? reads : [...reads, ...this.#intake.takeReads()]);
+      for (const read of unready.size === 0 ? reads : [...reads, ...this.#intake.takeReads()]) handBack(read);
     else this.#queue.push(new ReadBatch(round, this.#indexFor(reads), reads, time));
     if (round !== null && round > this.#confirmedRound) this.#roundWatch.begin();
   }
@@ -204,7 +204,7 @@ export class Reads {
   /** What must be applied before the reads: all that is committed, and what their requesters wrote before. */
   #indexFor(reads: readonly Request[]): LogIndex {
     for (let i = 0; i < reads.length; i++) {
-      if (reads[i]!.requester.pendingWrites > 0) return this.#raft.lastIndex;
+      if (reads[i]!.requester.open.hasBatched) return this.#raft.lastIndex;
     }
     return this.#raft.commitIndex;
   }
@@ -290,7 +290,7 @@ export class Reads {
     this.#queue.filter(isKept);
     this.#withoutRound.filter(isKept);
     this.#intake.filterReads(isKept);
-    takeBack(reads.filter((read) => !isKept(read)));
+    reads.filter((read) => !isKept(read)).forEach(handBack);
   }
 
   /**
@@ -321,10 +321,8 @@ export class Reads {
     const { requester } = read;
     const endMs = this.#clock.monotonicMs();
     read.tookMs = endMs - startMs;
-    if (waiterId === 0) {
-      readEnded(requester);
-      requester.answered(read);
-    } else if (waiterId !== openQueryId) {
+    if (waiterId === 0) endAnswered(read);
+    else if (waiterId !== openQueryId) {
       this.#blocked.add(waiterId, read);
       if (requester.isClosed) this.#stateMachine.endRead(waiterId, "drop");
     }
@@ -368,8 +366,9 @@ export class Reads {
   takeBackAll(): void {
     this.#confirmedRound = 0;
     this.#timeouts.deposed();
-    for (const batch of [...this.#withoutRound.takeAll(), ...this.#queue.takeAll()]) takeBack(batch.requests);
-    takeBack(this.#intake.takeReads());
+    for (const batch of [...this.#withoutRound.takeAll(), ...this.#queue.takeAll()])
+      batch.requests.forEach(handBack);
+    this.#intake.takeReads().forEach(handBack);
   }
 
   /** Gives up the reads that wait for more than `index` to be applied, and those before them. */
@@ -377,8 +376,7 @@ export class Reads {
     for (const { requests } of this.#queue.takeBeyond(index)) {
       for (const request of requests) {
         request.requester.reply.error(errors.timeoutNoQuorum);
-        readEnded(request.requester);
-        request.requester.answered(request);
+        endAnswered(request);
       }
     }
   }
@@ -389,14 +387,7 @@ function needsNoRound({ requester }: Request): boolean {
 }
 
 function followsNoWrite({ requester }: Request): boolean {
-  return requester.pendingWrites === 0;
-}
-
-function takeBack(reads: readonly Request[]): void {
-  for (const read of reads) {
-    readEnded(read.requester);
-    read.requester.takeBack(read);
-  }
+  return !requester.open.hasBatched;
 }
 
 function hasExpiredKey(keyspace: Keyspace, { keys }: UsedKeys, nowMs: number): boolean {

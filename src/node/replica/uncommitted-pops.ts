@@ -5,7 +5,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { isUndoablePop } from "../../engine/requests/call-timeout.ts";
 import { Request, type Requester } from "../../engine/requests/request.ts";
-import { writeEnded } from "../../engine/requests/pending-work.ts";
+import { endAnswered } from "../../engine/requests/open-requests.ts";
 import { AdoptedWait } from "../../forwarding/waiting-call.ts";
 import { type Unblocking, unblockedAnswers } from "../../commands/waiting/unblock.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
@@ -53,8 +53,7 @@ export class UncommittedPops {
     );
     for (const request of ended) {
       answer(request.requester.reply);
-      writeEnded(request.requester);
-      request.requester.answered(request);
+      endAnswered(request);
     }
     return ended.length > 0;
   }
@@ -69,6 +68,7 @@ export class UncommittedPops {
       true,
     );
     standIn.caller = caller;
+    standIn.requester.open.put(standIn, "batch");
     return standIn;
   }
 }

@@ -17,7 +17,6 @@ import { isOfOtherShard, KeptReplies } from "../../forwarding/kept-replies.ts";
 import { Request, type Requester } from "../../engine/requests/request.ts";
 import type { UnheardAnswers } from "../../forwarding/unheard-answers.ts";
 import { AdoptedWait } from "../../forwarding/waiting-call.ts";
-import { becameRead, readEnded, writeEnded } from "../../engine/requests/pending-work.ts";
 
 /** How waiting ends: a read of this node at once, else by an entry of the log. */
 export interface Enders {
@@ -60,8 +59,9 @@ export class BlockedRequests implements WaitingAnswers {
     return this.#requests.size;
   }
 
-  /** `request` waits as number `waiterId`; it still counts as pending. */
+  /** `request` waits as number `waiterId`; it stays open. */
   add(waiterId: number, request: Request): void {
+    request.requester.open.put(request, waiterId > 0 ? "batch" : "reads");
     request.keepOnlyStrings();
     this.#requests.set(waiterId, request);
     this.#sinceMs.set(waiterId, this.#clock.monotonicMs());
@@ -86,13 +86,6 @@ export class BlockedRequests implements WaitingAnswers {
   /** Somebody else has answered the request. */
   release(waiterId: number): void {
     this.#remove(waiterId);
-  }
-
-  /** As {@link add}, for a request that counts as a write by its place, though it may be a read. */
-  addFromBatch(waiterId: number, request: Request): void {
-    const { requester } = request;
-    if (waiterId < 0) becameRead(requester);
-    this.add(waiterId, request);
   }
 
   /**
@@ -232,7 +225,7 @@ export class BlockedRequests implements WaitingAnswers {
   }
 
   resolved(waiterId: number): void {
-    const request = this.#take(waiterId);
+    const request = this.#remove(waiterId);
     if (request === undefined) return this.kept.waiterEnded(waiterId, null);
     if (this.#unheardReply !== null) this.unheard.add(request, this.#unheardReply.takeAll());
     this.#unheardReply = null;
@@ -240,7 +233,7 @@ export class BlockedRequests implements WaitingAnswers {
   }
 
   dropped(waiterId: number, args: readonly string[]): void {
-    const request = this.#take(waiterId);
+    const request = this.#remove(waiterId);
     if (request === undefined) return this.kept.waiterEnded(waiterId, args);
     request.args = args;
     request.requester.takeBack(request);
@@ -254,14 +247,7 @@ export class BlockedRequests implements WaitingAnswers {
     this.#waiterIds.delete(request.requester);
     if (waiterId > 0) this.#countDestination(request, -1);
     else this.readEnded(request.requester);
-    return request;
-  }
-
-  #take(waiterId: number): Request | undefined {
-    const request = this.#remove(waiterId);
-    if (request === undefined) return undefined;
-    if (waiterId > 0) writeEnded(request.requester);
-    else readEnded(request.requester);
+    request.requester.open.remove(request);
     return request;
   }
 }

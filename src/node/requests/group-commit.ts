@@ -72,19 +72,19 @@ export class GroupCommit {
   gathered(requester: Requester): void {
     const { trace } = this.#options;
     if (trace?.isOn === true) trace.gathered(requester.lastActiveAtMs);
-    const age = this.#batchNumber - requester.batchNumber;
+    const age = this.#batchNumber - requester.open.batchNumber;
     if (age === 0) return;
     if (age === 1) this.#returnedCount++;
     if (age <= 2) this.#regularCount++;
-    requester.batchNumber = this.#batchNumber;
+    requester.open.batchNumber = this.#batchNumber;
   }
 
   /** The requester has sent a write that does not join the batch, so the batch need not wait for it. */
   hasReturned(requester: Requester): void {
-    if (this.#batchNumber - requester.batchNumber === 1) this.#returnedCount++;
+    if (this.#batchNumber - requester.open.batchNumber === 1) this.#returnedCount++;
   }
 
-  /** Of the batch that is being gathered; see `Requester.batchNumber`. */
+  /** Of the batch that is being gathered; see `OpenRequests.batchNumber`. */
   get batchNumber(): number {
     return this.#batchNumber;
   }

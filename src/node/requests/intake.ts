@@ -11,7 +11,6 @@ import { commandsPerEntryMax } from "../../engine/waiting/waiter-ids.ts";
 import type { Allowance } from "../../engine/limits/allowance.ts";
 import { BatchBuilder } from "../../state-machine/batch.ts";
 import { type Request, type Requester, takeReadsOf } from "../../engine/requests/request.ts";
-import { readBegan, readsBecameWrites, writeBegan } from "../../engine/requests/pending-work.ts";
 
 /** A batch on its way into the log. */
 export interface Batch {
@@ -84,7 +83,7 @@ export class Intake {
   /** Whether the requester has returnable writes under way, and if so, whether its next command can still join them in their batch. */
   sequenceOf(requester: Requester): "none" | "open" | "closed" {
     if (this.#inSequence?.has(requester) !== true) return "none";
-    if (requester.pendingWrites > 0) return this.#openSequence === requester ? "open" : "closed";
+    if (requester.open.hasBatched) return this.#openSequence === requester ? "open" : "closed";
     this.#inSequence.delete(requester);
     return "none";
   }
@@ -92,8 +91,8 @@ export class Intake {
   /** Takes a write; false when an older read of the requester is under way in a round, which it must not overtake. */
   addWrite(request: Request): boolean {
     const { requester } = request;
-    if (requester.pendingReads > 0 && !this.#moveReads(requester)) return false;
-    writeBegan(requester);
+    if (requester.open.readCount > 0 && !this.#moveReads(requester)) return false;
+    requester.open.put(request, "batch");
     const bytesMax = Math.min(batchBytesMax, this.batchBytesLimit);
     if (this.#builder.sizeBytes >= bytesMax || this.#builder.count >= batchCommandsMax)
       this.#beginNextBatch();
@@ -106,11 +105,11 @@ export class Intake {
 
   addRead(request: Request): void {
     const { requester } = request;
-    if (requester.pendingWrites > 0 && requester.pendingReads === 0 && this.#batch.length > 0) {
-      writeBegan(requester);
+    if (requester.open.hasBatched && requester.open.readCount === 0 && this.#batch.length > 0) {
+      requester.open.put(request, "batch");
       this.#batch.push(request);
     } else {
-      readBegan(requester);
+      requester.open.put(request, "reads");
       this.#reads.push(request);
     }
   }
@@ -159,8 +158,8 @@ export class Intake {
   /** Takes out the reads of this turn but those whose requesters have writes under way: they wait for a later turn. */
   takeReadsWithoutWrites(): readonly Request[] {
     const reads = this.#reads;
-    this.#reads = reads.filter(({ requester }) => requester.pendingWrites > 0);
-    return this.#reads.length === 0 ? reads : reads.filter(({ requester }) => requester.pendingWrites === 0);
+    this.#reads = reads.filter(({ requester }) => requester.open.hasBatched);
+    return this.#reads.length === 0 ? reads : reads.filter(({ requester }) => !requester.open.hasBatched);
   }
 
   /** Takes out the reads of this turn. */
@@ -221,8 +220,10 @@ export class Intake {
   #moveReads(requester: Requester): boolean {
     const own = takeReadsOf(this.#reads, requester);
     if (own === null) return false;
-    for (const read of own) this.#batch.push(read);
-    readsBecameWrites(requester);
+    for (const read of own) {
+      requester.open.put(read, "batch");
+      this.#batch.push(read);
+    }
     return true;
   }
 }

@@ -32,7 +32,7 @@ export class PipelineLimit {
   }
 
   holds(request: Request): boolean {
-    if (this.#bytesMax === Infinity || request.requester.pendingWrites === 0) return false;
+    if (this.#bytesMax === Infinity || !request.requester.open.hasBatched) return false;
     if (this.#intake.writeCount + this.#proposals.requestCount > this.#requestsMax) return true;
     const mayAddData = request.command.runsOthers === true || needsMemory(request);
     return mayAddData && this.#pendingBytes() > this.#bytesMax;

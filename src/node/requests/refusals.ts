@@ -2,24 +2,14 @@
 
 import { errors } from "../../resp/errors.ts";
 import type { Proposal } from "./proposal-queue.ts";
-import { writeEnded } from "../../engine/requests/pending-work.ts";
+import { endAnswered } from "../../engine/requests/open-requests.ts";
 import type { Request } from "../../engine/requests/request.ts";
-
-/** Hands requests that were surely not executed back to those who sent them. */
-export function takeBackWrites(requests: readonly Request[]): void {
-  for (const request of requests) {
-    writeEnded(request.requester);
-    request.requester.takeBack(request);
-  }
-}
 
 /** Answers requests of a batch with an error. */
 export function answerWithError(requests: readonly Request[], error: string): void {
   for (const request of requests) {
-    const { requester } = request;
-    requester.reply.error(error);
-    writeEnded(requester);
-    requester.answered(request);
+    request.requester.reply.error(error);
+    endAnswered(request);
   }
 }
 

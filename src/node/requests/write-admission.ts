@@ -69,7 +69,7 @@ export function refusalWhenFull(
   const { command } = request;
   const isCheckedLater = rulesAt(level).replicatesLimits && !keyspace.isFull;
   // The client's earlier writes may yet free memory.
-  if (isCheckedLater && request.requester.pendingWrites > 0) return null;
+  if (isCheckedLater && request.requester.open.hasBatched) return null;
   if (command.runsOthers === true && !isCheckedLater) request.caller = { ...request.caller, noMemory: true };
   const isTierFull = keyspace.tier?.isFull === true;
   return refusalOfCalls(request, commands, isTierFull ? errors.tierFull : errors.outOfMemory, (call) => {

@@ -10,7 +10,6 @@ import { type NodeId, noNode } from "../../raft/types.ts";
 import type { ClusterMember } from "../member/cluster-member.ts";
 import { ConnectionPool } from "../../calls/connection-pool.ts";
 import { type CallingNode, callNode, replyOf } from "../../calls/node-call.ts";
-import { readBegan } from "../../engine/requests/pending-work.ts";
 import { callerOf, Request } from "../../engine/requests/request.ts";
 import { userIdUnder } from "../../engine/permissions/user-id.ts";
 
@@ -88,7 +87,7 @@ export class FollowerQueries {
       !member.replica.stateMachine.isLocked(request);
     const caughtUp = (hasCaughtUp: boolean): void => {
       if (!hasCaughtUp || !canAnswer()) return done(null);
-      readBegan(requester);
+      requester.open.put(request, "reads");
       if (member.replica.reads.queries.begin(request, clock.wallMs())) requester.answered(request);
     };
     if (!canAnswer() || !member.catchUp.wait(caughtUp)) done(null);

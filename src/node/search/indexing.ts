@@ -126,7 +126,7 @@ export class Indexing {
     if (!this.isActive || request.command.queriedIndex !== undefined) return false;
     const { requester, isWrite } = request;
     if (
-      isWrite ? this.#isBehindForWrite(request) : this.#isBehindForRead(request, requester.pendingWrites > 0)
+      isWrite ? this.#isBehindForWrite(request) : this.#isBehindForRead(request, requester.open.hasBatched)
     ) {
       const nowMs = this.#options.clock.monotonicMs();
       const sinceMs = this.#heldSinceMs.get(requester) ?? nowMs;

@@ -49,6 +49,7 @@ import type { ShardQueues } from "./shard-queues.ts";
 import { type ClientSocket, endpointOf } from "./peer-connection.ts";
 import type { Remainder } from "../../engine/ports/continuation.ts";
 import { CorruptValueError, orCorrupt } from "../../base/corrupt-value.ts";
+import { OpenRequests } from "../../engine/requests/open-requests.ts";
 
 const noArguments: readonly string[] = [];
 /** Begins an encoded error. */
@@ -94,9 +95,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
   readonly queue: CommandQueue = new CommandQueue(this);
   /** Null until it sends a command for another shard. */
   shards: ShardQueues | null = null;
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
+  readonly open = new OpenRequests();
 
   readonly connection: ClientConnection;
 

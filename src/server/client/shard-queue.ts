@@ -5,6 +5,7 @@ import type { ReportedCall } from "../../engine/call-report.ts";
 import { type Author, type ReplyOutlet, Request, type Requester } from "../../engine/requests/request.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { ShardQueues } from "./shard-queues.ts";
+import { OpenRequests } from "../../engine/requests/open-requests.ts";
 
 /** From this size on, a reply of this node is not joined if it can be moved to the output. */
 const movedBytesMin = 1024 * 1024;
@@ -12,9 +13,7 @@ const movedBytesMin = 1024 * 1024;
 /** Acts as the client in one shard. */
 export class ShardQueue implements Requester {
   readonly reply = new ReplyBuffer();
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
+  readonly open = new OpenRequests();
   /** A write has been sent through this queue. */
   hasWritten = false;
   /** It is this node's own shard. */

@@ -12,6 +12,7 @@ import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { CatchUp } from "./catch-up-waits.ts";
 import type { Client } from "./client.ts";
 import type { Remainder } from "../../engine/ports/continuation.ts";
+import { OpenRequests } from "../../engine/requests/open-requests.ts";
 
 /** What the client has sent. */
 export interface SentCommand {
@@ -28,9 +29,7 @@ const copyCounts = { few: 1.125, many: 2.25 } as const;
 /** One command of one client, from when the node has taken it to the client's answer. */
 export class SubstituteCall implements Requester {
   readonly reply = new ReplyBuffer();
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
+  readonly open = new OpenRequests();
   readonly #client: Client;
   readonly #sent: SentCommand;
   readonly #forwarded: Forwarded;

@@ -2,7 +2,6 @@ import { expect, test } from "bun:test";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { BatchBuilder } from "../../../src/state-machine/batch.ts";
 import { BlockedRequests } from "../../../src/node/requests/blocked-requests.ts";
-import { writeBegan } from "../../../src/engine/requests/pending-work.ts";
 import { EntryRunner } from "../../../src/node/replica/entry-runner.ts";
 import type { Request } from "../../../src/engine/requests/request.ts";
 import { StateMachine } from "../../../src/state-machine/state-machine.ts";
@@ -36,7 +35,7 @@ test("an entry that takes long is applied in pieces, with the same state in the 
   const builder = new BatchBuilder(0);
   for (let count = 0; count < commandCount; count++) {
     const request = requester.request(`APPEND k ${count},`);
-    writeBegan(requester);
+    requester.open.put(request, "batch");
     requests.push(request);
     builder.add(request);
   }

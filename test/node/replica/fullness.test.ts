@@ -5,13 +5,14 @@ import { allCommands } from "../../../src/commands/all-commands.ts";
 import { Request } from "../../../src/engine/requests/request.ts";
 import { Fullness } from "../../../src/node/replica/fullness.ts";
 import { Intake } from "../../../src/node/requests/intake.ts";
+import { OpenRequests } from "../../../src/engine/requests/open-requests.ts";
 
-const newRequester = () => ({ pendingReads: 0, pendingWrites: 0 });
+const newRequester = () => ({ open: new OpenRequests() });
 
 test("the writes of a pipeline are refused together", () => {
   const fullness = new Fullness({});
   const [one, other] = [newRequester(), newRequester()];
-  const writes = [one, one, one, other, other].map((requester) => ({ requester }));
+  const writes = [one, one, one, other, other].map((requester) => ({ requester, lane: null }));
   expect(writes.map((write) => fullness.refuse(write))).toEqual([true, true, true, true, true]);
   expect(fullness.takeRefused()).toEqual(writes);
 });
@@ -28,8 +29,8 @@ test("a write does not overtake a read that has joined a batch behind a refused 
     ),
   );
   const requester = newRequester();
-  expect(fullness.refuse({ requester })).toBe(true);
-  intake.addRead({ requester });
+  expect(fullness.refuse({ requester, lane: null })).toBe(true);
+  intake.addRead({ requester, lane: null });
   expect(intake.hasReads).toBe(false);
-  expect(fullness.refuse({ requester })).toBe(false);
+  expect(fullness.refuse({ requester, lane: null })).toBe(false);
 });

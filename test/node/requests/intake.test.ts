@@ -7,6 +7,7 @@ import { type Batch, batchBytesMax, Intake } from "../../../src/node/requests/in
 import { Request, type Requester } from "../../../src/engine/requests/request.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { recordHeaderBytes } from "../../../src/storage/log/record.ts";
+import { OpenRequests } from "../../../src/engine/requests/open-requests.ts";
 
 const commands = new CommandTable(allCommands);
 
@@ -15,9 +16,7 @@ class TestRequester implements Requester {
   readonly noTouch = false;
   readonly isClosed = false;
   readonly reply = noReply;
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
+  readonly open = new OpenRequests();
   readonly answers: Request[] = [];
 
   answered(request: Request): void {
@@ -56,7 +55,7 @@ describe("Intake", () => {
     expect(intake.addWrite(write)).toBe(true);
     intake.addRead(read);
     expect(intake.takeBatch().requests).toEqual([write, read]);
-    expect(client).toMatchObject({ pendingReads: 0, pendingWrites: 2 });
+    expect([write.lane, read.lane, client.open.count]).toEqual(["batch", "batch", 2]);
   });
 
   test("moves the requester's reads of this turn in front of its write, and nobody else's", () => {
@@ -226,7 +225,7 @@ class OrderModel {
   #turn(): void {
     const reads = this.#intake.moveDueReads((read) => read.args[1] === "due");
     if (reads.length > 0) {
-      const waits = reads.some(({ requester }) => requester.pendingWrites > 0);
+      const waits = reads.some(({ requester }) => requester.open.hasBatched);
       this.#rounds.push({ reads, after: waits ? this.#proposed : this.#applied });
     }
     if (this.#intake.isBatchEmpty) return;
@@ -240,7 +239,7 @@ class OrderModel {
     if (batch === undefined) return;
     this.#applied++;
     for (const request of batch) {
-      request.requester.pendingWrites--;
+      request.requester.open.remove(request);
       request.requester.answered(request);
     }
   }
@@ -250,7 +249,7 @@ class OrderModel {
     if (round === undefined || round.after > this.#applied) return;
     this.#rounds.shift();
     for (const read of round.reads) {
-      read.requester.pendingReads--;
+      read.requester.open.remove(read);
       read.requester.answered(read);
     }
   }

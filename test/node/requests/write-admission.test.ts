@@ -29,9 +29,9 @@ test("a command that does something else since a level has a caller in the log, 
   }
 });
 
-function refusalAt(level: number, pendingWrites: number): string | null {
+function refusalAt(level: number, earlierWrites: number): string | null {
   const requester = new RecordingRequester();
-  requester.pendingWrites = pendingWrites;
+  for (let left = earlierWrites; left > 0; left--) requester.open.put(requester.request("SET j v"), "batch");
   return refusalWhenFull(requester.request("SET k v"), commands, level, keyspace);
 }
 

@@ -9,9 +9,8 @@ function mutant(name: string, summary: string, ...edits: readonly Edit[]): Mutan
 export const betweenFeatures: readonly Mutant[] = [
   mutant("pop-blocks-unconfirmed", "a leader that has been replaced times out a pop by its old state", {
     file: "node/replica/deferred-pops.ts",
-    find: "    const pop = new DeferredPop(request, keys);\n",
-    replace:
-      "    const pop = new DeferredPop(request, keys);\n    if (command.waits?.(args) === true) pop.round = 0;\n",
+    find: "round: null, waiterId: 0",
+    replace: "round: command.waits?.(args) === true ? 0 : null, waiterId: 0",
   }),
   mutant("worker-on-idle-link", "the loss of a blocked client's process is noticed late on an idle link", {
     file: "forwarding/proxy-target.ts",

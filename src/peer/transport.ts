@@ -19,18 +19,18 @@
 
 import { assert } from "../base/assert.ts";
 import type { Timer } from "../base/clock.ts";
-import type { AppendEntries, LogIndex, Member, Message, NodeId } from "../raft/types.ts";
+import type { LogIndex, Member, Message, NodeId } from "../raft/types.ts";
 import type { Standing } from "./heartbeats/busy-messages.ts";
 import { BusyMembers } from "./busy-members.ts";
 import type { Connection, ConnectionHandlers, LinkJudge } from "./connection.ts";
-import { framePrefixBytes, frameType } from "./frame.ts";
+import { frameType } from "./frame.ts";
 import type { Frame } from "./frame.ts";
-import { FieldReader, type HeaderField, headerBytesMax } from "./header-codec.ts";
+import { FieldReader, type HeaderField } from "./header-codec.ts";
 import { claimedAddress, claimedTlsPort, levelOfVersion } from "./hello.ts";
 import type { Channel, Hello, PeerAddress } from "./hello.ts";
 import { IncomingLinks } from "./incoming-link.ts";
 import type { IncomingLink, ProxySession } from "./incoming-link.ts";
-import { LargeMessages } from "./large-messages.ts";
+import { EntrySender, type EntrySource } from "./entry-sender.ts";
 import { hasOtherName, helloRefusal } from "./link-admission.ts";
 import { LinkSilence } from "./link-silence.ts";
 import { Link } from "./link.ts";
@@ -82,12 +82,7 @@ export interface TransportListener {
 }
 
 /** What the transport asks the node. */
-export interface TransportSource {
-  /**
-   * The bytes of the entries `[from, to]`, views that stay as they are until `dropQueuedEntries` is called; null when
-   * the log no longer holds them.
-   */
-  recordsOf(from: LogIndex, to: LogIndex): readonly Uint8Array[] | null;
+export interface TransportSource extends EntrySource {
   /**
    * `removed` only if the removal is committed: a membership that may yet be rolled back must not make a node give up.
    * A node that is merely unknown is let in, for it may belong to a membership that this node has yet to hear of: who
@@ -134,7 +129,7 @@ export class Transport {
   readonly #leaving = new Map<NodeId, { readonly peer: OutgoingPeer; readonly timer: Timer }>();
   readonly #incoming: IncomingLinks;
   readonly #peerOwner: PeerOwner;
-  readonly #largeMessages: LargeMessages;
+  readonly #entries: EntrySender;
   /** As each node has said last. */
   readonly #tlsPorts = new Map<NodeId, number>();
   readonly #silence: LinkSilence;
@@ -148,7 +143,7 @@ export class Transport {
     this.#environment = environment;
     this.#listener = listener;
     this.#source = source;
-    this.#largeMessages = new LargeMessages(environment.clock);
+    this.#entries = new EntrySender(environment, source);
     this.#incoming = new IncomingLinks(environment, {
       frame: (incoming, frame) => this.#incomingFrame(incoming, frame),
       lost: (incoming, replaced) => {
@@ -352,7 +347,7 @@ export class Transport {
       case "AppendEntries":
         if (message.lastEntryIndex > message.prevLogIndex) {
           const link = this.#peer(message.to)?.bulk.link ?? null;
-          return link !== null && this.#sendEntries(link, message);
+          return link !== null && this.#entries.send(link, message);
         }
         break;
       case "InstallSnapshot":
@@ -367,7 +362,7 @@ export class Transport {
    * queues hold views of them.
    */
   dropQueuedEntries(): void {
-    this.#largeMessages.clear();
+    this.#entries.clear();
     for (const peer of this.#members.values())
       peer.bulk.link?.dropUnsent("the log changed under a half-sent message");
   }
@@ -406,26 +401,6 @@ export class Transport {
     link.dropOldest(this.#environment.options.controlQueueBytesMax);
     link.send(frameTypeOf(message), encodeMessage(message));
     this.#silence.checkIfAlmostDue();
-    return true;
-  }
-
-  #sendEntries(link: Link, message: AppendEntries): boolean {
-    const { bulkQueueBytesMax, frameBytesMax } = this.#environment.options;
-    // Both before the entries are read, as that verifies them.
-    if (link.queuedBytes >= bulkQueueBytesMax || this.#largeMessages.isUnderWay(link, message)) return false;
-    const records = this.#source.recordsOf(message.prevLogIndex + 1, message.lastEntryIndex);
-    if (records === null) return false;
-    let sizeBytes = framePrefixBytes + headerBytesMax;
-    for (const piece of records) sizeBytes += piece.length;
-    if (sizeBytes > frameBytesMax) {
-      this.#environment.logger.warning(
-        `Entries of ${sizeBytes} bytes are too large to send to node ${message.to}`,
-      );
-      return false;
-    }
-    if (link.queuedBytes > 0 && link.queuedBytes + sizeBytes > bulkQueueBytesMax) return false;
-    link.send(frameType.appendEntries, encodeMessage(message), records);
-    this.#largeMessages.sent(link, message, sizeBytes);
     return true;
   }
 
@@ -524,7 +499,7 @@ export class Transport {
     if (message.from !== from) return `a message from node ${message.from} on a link of node ${from}`;
     if (message.to !== this.#environment.nodeId) return `a message to node ${message.to}`;
     if (incoming !== null) this.#incoming.noteRequest(incoming);
-    if (message.kind === "AppendEntriesResponse") this.#largeMessages.answered(message);
+    if (message.kind === "AppendEntriesResponse") this.#entries.answered(message);
     this.#listener.message(message, frame.body.length > 0 ? frame.body : null);
     this.#silence.checkIfAlmostDue();
     return null;

@@ -67,7 +67,7 @@ export class TestNode {
         clusterLevel: () => this.clusterLevel,
       },
       this.listener,
-      { recordsOf: () => this.records, isKnown: (id) => this.known.get(id) ?? "unknown" },
+      { recordsOf: () => this.records, termAt: () => 1, isKnown: (id) => this.known.get(id) ?? "unknown" },
       this.snapshots,
     );
     const password = setup.password ?? null;

@@ -55,7 +55,7 @@ function transportOf(
       options: linkOptions,
     },
     listener,
-    { recordsOf: records, isKnown: () => "unknown" },
+    { recordsOf: records, termAt: () => 1, isKnown: () => "unknown" },
     {
       ...noSnapshots,
       leads: () => true,

@@ -164,64 +164,34 @@ describe("a reader that does not read", () => {
     expect(b.listener.messages).toHaveLength(1);
   });
 
-  test("does not get very large entries again while it may be at them, but whatever else there is", () => {
+  test("gets large entries once on a link, unless it has refused them", () => {
     const { a, b } = world.pair();
     world.network.bufferBytes = world.network.chunkBytesMax = 100_000_000;
-    const large = appendEntries(1, 2, { prevLogIndex: 1, lastEntryIndex: 2 });
-    a.records = [Buffer.alloc(20_000_000)];
-    expect(a.transport.send(large)).toBeTrue();
-    world.clock.advance(200);
-    expect(b.listener.messages).toHaveLength(1);
-    expect(a.transport.send(large)).toBeFalse();
-    a.records = [Buffer.alloc(100)];
-    expect(a.transport.send(appendEntries(1, 2, { prevLogIndex: 2, lastEntryIndex: 3 }))).toBeTrue();
-
-    // So late it should have been stored, or else it was lost in the other process.
-    world.clock.advance(1800);
-    a.records = [Buffer.alloc(20_000_000)];
-    expect(a.transport.send(large)).toBeTrue();
-    world.clock.advance(200);
-    expect(a.transport.send(large)).toBeFalse();
-    // A busy node repeats its last answer.
-    expect(b.transport.send({ ...appendEntriesResponse(2, 1), matchIndex: 1 })).toBeTrue();
-    world.clock.advance(10);
-    expect(a.transport.send(large)).toBeFalse();
-    expect(a.transport.send({ ...large, lastEntryIndex: 3 })).toBeFalse();
-    // What it says of the message itself means that it is through with it.
-    for (const answer of [{ matchIndex: 2 }, { success: false, rejectedIndex: 1 }, { full: true }]) {
-      expect(b.transport.send({ ...appendEntriesResponse(2, 1), matchIndex: 1, ...answer })).toBeTrue();
-      world.clock.advance(10);
-      expect(a.transport.send(large)).toBeTrue();
-      world.clock.advance(200);
-      expect(a.transport.send(large)).toBeFalse();
-    }
-
-    world.clock.advance(200);
-    expect(a.transport.send(large)).toBeFalse();
-    expect(a.transport.send({ ...large, term: large.term + 1 })).toBeTrue();
-  });
-
-  test("does not get entries again that a thin line may still be carrying", () => {
-    const { a } = world.pair();
     a.records = [Buffer.alloc(100_000)];
-    const send = (from, to) =>
-      a.transport.send(appendEntries(1, 2, { prevLogIndex: from, lastEntryIndex: to }));
-    expect([send(1, 2), send(2, 3)]).toEqual([true, true]);
-    world.clock.advance(700);
-    expect([send(1, 3), send(2, 3)]).toEqual([false, false]);
-    world.clock.advance(200);
-    expect(send(1, 3)).toBeTrue();
-  });
-
-  test("gets the time of a thin line for entries that were repeated once", () => {
-    const { a } = world.pair();
-    world.network.bufferBytes = world.network.chunkBytesMax = 100_000_000;
-    a.records = [Buffer.alloc(1_000_000)];
-    const sentAfter = (ms) => {
-      world.clock.advance(ms);
-      return a.transport.send(appendEntries(1, 2, { prevLogIndex: 1, lastEntryIndex: 2 }));
+    const carried = (prevLogIndex, lastEntryIndex, more = {}) => {
+      expect(a.transport.send(appendEntries(1, 2, { prevLogIndex, lastEntryIndex, ...more }))).toBeTrue();
+      world.clock.advance(200);
+      const { message } = b.listener.messages.pop();
+      return [message.prevLogIndex, message.lastEntryIndex].join(" to ");
     };
-    expect([0, 1900, 200, 7900, 200].map(sentAfter)).toEqual([true, false, true, false, true]);
+    const answer = (fields) => {
+      expect(b.transport.send({ ...appendEntriesResponse(2, 1), matchIndex: 1, ...fields })).toBeTrue();
+      world.clock.advance(10);
+    };
+    expect([carried(1, 2), carried(2, 3), carried(1, 2), carried(1, 5)]).toEqual([
+      "1 to 2",
+      "2 to 3",
+      "2 to 2",
+      "3 to 5",
+    ]);
+    // A busy node repeats its last answer.
+    answer({});
+    expect(carried(1, 5)).toBe("5 to 5");
+    for (const fields of [{ matchIndex: 5 }, { success: false, rejectedIndex: 5 }, { full: true }]) {
+      answer(fields);
+      expect([carried(1, 5), carried(1, 5)]).toEqual(["1 to 5", "5 to 5"]);
+    }
+    expect(carried(1, 5, { term: appendEntries(1, 2).term + 1 })).toBe("1 to 5");
   });
 
   test("makes the proxy link refuse requests", () => {

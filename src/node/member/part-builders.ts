@@ -150,6 +150,7 @@ export function newTransport(
     peerListenerOf({ ...options, member }),
     {
       recordsOf: (from, to) => (from >= log.firstIndex && to <= log.lastIndex ? log.records(from, to) : null),
+      termAt: (index) => (index >= log.firstIndex && index <= log.lastIndex ? log.termAt(index) : null),
       isKnown: (id) => membershipStateOf(member.raft, id),
     },
     member.exchange,

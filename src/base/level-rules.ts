@@ -294,6 +294,8 @@ export const ruleLevels = {
   gossipsWitnessAddresses: 20,
   /** `KEYS *` in a script on several shards finds the key with the empty name. */
   listsEmptyName: 20,
+  /** A prepared part that only publishes locks the id of its transaction, and not the key with the empty name. */
+  locksMessagesById: 20,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -35,7 +35,10 @@ export interface RelayCall {
   readonly nodes?: readonly Pick<ShardNode, "address">[];
   /** No other node is tried after an unknown outcome. */
   readonly isAtMostOnce?: boolean;
-  /** The first of several nodes gets two election timeouts at most, because clients are waiting and it may have died silently. */
+  /**
+   * Clients are waiting, and nodes may have died silently. So each of several nodes gets two election timeouts at first. If a call is lost,
+   * all are tried again with twice the time, up to `proxy-response-timeout`.
+   */
   readonly isUrgent?: boolean;
   readonly pool?: ConnectionPool;
 }
@@ -80,23 +83,28 @@ function* relay(
   nodes: readonly Pick<ShardNode, "address">[],
   done: RelayDone,
 ): Task<void> {
+  const { config } = caller;
   const args = ["RAFT.RELAY", call.shardId, ...call.args];
   const failures: CallOutcome[] = [];
-  for (const { address } of nodes) {
-    const isHurried = call.isUrgent === true && failures.length === 0 && nodes.length > 1;
-    const timeoutMs = Math.min(
-      caller.config.get("proxy-response-timeout"),
-      isHurried ? urgentElectionTimeouts * caller.config.get("election-timeout") : Infinity,
-    );
+  const longestMs = config.get("proxy-response-timeout");
+  const isHurried = call.isUrgent === true && nodes.length > 1;
+  let wantedMs = isHurried ? urgentElectionTimeouts * config.get("election-timeout") : longestMs;
+  for (let triesAgain = true; triesAgain; wantedMs *= 2) {
+    const timeoutMs = Math.min(wantedMs, longestMs);
     // Nothing may answer at the address, as after a move, and the next node has to wait meanwhile.
-    const connectTimeoutMs = Math.min(timeoutMs, caller.config.get("connection-timeout"));
-    const nodeCall = { address: addressParts(address), args, timeoutMs, connectTimeoutMs, pool: call.pool };
-    const answer = yield* callback<RemoteAnswer>((answered) => callNode(caller, nodeCall, answered));
-    const reply = replyOf(answer);
-    if (reply !== null && reply.kind !== "error") return done(reply, failures);
-    const failure = reply === null ? (answer.kind === "lost" ? noReply : unsent) : outcomeOfError(reply.text);
-    failures.push(failure);
-    if (call.isAtMostOnce === true && failure.kind === "unknown") return done(null, failures);
+    const connectTimeoutMs = Math.min(timeoutMs, config.get("connection-timeout"));
+    triesAgain = false;
+    for (const { address } of nodes) {
+      const nodeCall = { address: addressParts(address), args, timeoutMs, connectTimeoutMs, pool: call.pool };
+      const answer = yield* callback<RemoteAnswer>((answered) => callNode(caller, nodeCall, answered));
+      const reply = replyOf(answer);
+      if (reply !== null && reply.kind !== "error") return done(reply, failures);
+      const failure =
+        reply === null ? (answer.kind === "lost" ? noReply : unsent) : outcomeOfError(reply.text);
+      failures.push(failure);
+      if (call.isAtMostOnce === true && failure.kind === "unknown") return done(null, failures);
+      triesAgain ||= answer.kind === "lost" && timeoutMs < longestMs;
+    }
   }
   caller.clock.endOfTurn(() => done(null, failures));
 }

@@ -77,6 +77,8 @@ export class ProxySender {
   #peerSpareBytes = Infinity;
   /** When a part was last sent or received. */
   #partMs = -Infinity;
+  /** When the first part arrived since a message was last completed; Infinity if none has. */
+  #partsBeganMs = Infinity;
   /** Since when parts have waited for an acknowledgement. */
   #waitingSinceMs = Infinity;
   #waitingSinceCheck = 0;
@@ -112,9 +114,10 @@ export class ProxySender {
     return this.#link.busyMs;
   }
 
-  /** As in `Link`. */
+  /** As in `Link`. A message in parts counts as one frame. */
   isFrameArriving(beganMs: number, advancedMs: number): boolean {
-    return this.#link.isFrameArriving(beganMs, advancedMs);
+    const arePartsArriving = this.#partsBeganMs <= beganMs && this.#partMs >= advancedMs;
+    return arePartsArriving || this.#link.isFrameArriving(beganMs, advancedMs);
   }
 
   /** Whether a large reply to the client has begun to arrive. */
@@ -248,6 +251,7 @@ export class ProxySender {
     if (frame.type !== frameType.proxyPart) return deliver(frame);
     this.#received(frame.body.length, true);
     const message = this.#receiver.take(frame);
+    this.#partsBeganMs = message === null ? Math.min(this.#partsBeganMs, this.#partMs) : Infinity;
     if (typeof message === "string") return `a malformed part: ${message}`;
     if (message !== null && "fields" in message) return deliver({ type: otherType, ...message });
     if (message !== null) takePart!(message);

@@ -390,7 +390,10 @@ export class Router {
 
   /** Refuses a command with a redirect to another node. */
   #sendAway(client: Client, args: readonly string[], request: Request): Outcome {
-    this.#refuse(client, args, this.#local!.refusal(request, client.link));
+    const [local, { link }] = [this.#local!, client];
+    // A node that has been removed no longer coordinates or forwards, but such a client must not hear of slots.
+    const hidesSlots = this.#routing.spansShards(client) && local.shardRefusal(request, link) !== null;
+    this.#refuse(client, args, hidesSlots ? shardErrors.slotNotServed : local.refusal(request, link));
     if (!client.followsRedirects && this.#routing.dispositionFor(client) === "redirect")
       client.account.redirected();
     if (this.#leftBehind.isDeaf(client)) client.closeAfterReplies();

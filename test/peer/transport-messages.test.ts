@@ -169,7 +169,9 @@ describe("a reader that does not read", () => {
     world.network.bufferBytes = world.network.chunkBytesMax = 100_000_000;
     a.records = [Buffer.alloc(100_000)];
     const carried = (prevLogIndex, lastEntryIndex, more = {}) => {
-      expect(a.transport.send(appendEntries(1, 2, { prevLogIndex, lastEntryIndex, ...more }))).toBeTrue();
+      expect(
+        a.transport.send({ ...appendEntries(1, 2, { prevLogIndex, lastEntryIndex }), ...more }),
+      ).toBeTrue();
       world.clock.advance(200);
       const { message } = b.listener.messages.pop();
       return [message.prevLogIndex, message.lastEntryIndex].join(" to ");
@@ -191,7 +193,7 @@ describe("a reader that does not read", () => {
       answer(fields);
       expect([carried(1, 5), carried(1, 5)]).toEqual(["1 to 5", "5 to 5"]);
     }
-    expect(carried(1, 5, { term: appendEntries(1, 2).term + 1 })).toBe("1 to 5");
+    expect(carried(1, 5, { term: 4 })).toBe("1 to 5");
   });
 
   test("makes the proxy link refuse requests", () => {

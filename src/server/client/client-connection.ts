@@ -21,6 +21,7 @@ import { BacklogPart, type BacklogSource, commandBytesOf } from "./backlog.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
 import type { CommandQueue } from "./command-queue.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { EndedInput } from "./ended-input.ts";
 import { InputHold } from "./input-hold.ts";
 import { freeInputBytes, type WindowedInput } from "./input-window.ts";
@@ -101,7 +102,9 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     this.#backlog = new BacklogPart(host.backlog, this);
     this.#hold = new InputHold(socket);
     this.#timer = host.isGateway ? new ReplyTimer(host.clock, host.statistics.replyTimes) : null;
-    out.unavailable = () => {
+    out.unavailable = (error) => {
+      // Otherwise the writes of a connection that is never idle would fail for ever.
+      if (error === crossShardErrors.earlierCommandFailed) return;
       this.failureCount++;
       this.#failedUpToBytes = this.receivedBytes;
     };

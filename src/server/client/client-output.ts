@@ -42,7 +42,7 @@ export class ClientOutput {
   /** Where replies go now. */
   reply: Reply = this.#buffer;
   /** Called when an error says that the cluster could not execute a command, or does not know whether it has. */
-  unavailable = (): void => undefined;
+  unavailable: (error: string) => void = () => undefined;
   /** Gives the error that the client gets in the place of another one. Null: it gets no further replies. */
   shownError = (text: string): string | null => text;
   /** The replies that wait in the client's queue for an earlier one. */
@@ -193,7 +193,7 @@ export class ClientOutput {
 
   #show(text: string): string | null {
     const shown = this.shownError(text);
-    if (shown !== text && isUnavailable(text)) this.unavailable();
+    if (shown !== text && isUnavailable(text)) this.unavailable(text);
     if (shown === null) this.drop();
     return shown;
   }
@@ -271,7 +271,7 @@ export class ClientOutput {
 
   #countError(text: string): void {
     this.#statistics.commands.countError(text);
-    if (isUnavailable(text)) this.unavailable();
+    if (isUnavailable(text)) this.unavailable(text);
   }
 
   readonly #write = (chunk: Uint8Array): number => {

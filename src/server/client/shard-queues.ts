@@ -316,11 +316,13 @@ export class ShardQueues {
     else node.remoteShards?.unblock(sent.requester, how, done);
   }
 
-  /** The client has disconnected. Elements that another shard pops for it before learning of that are requeued there. */
+  /** The client has disconnected. Elements whose replies have not been written, or that a shard pops for it later, are requeued. */
   close(): void {
     if (this.#isClosing) return;
     this.#isClosing = true;
     const { unsent } = this.#sender;
+    for (const { answer, sent } of this.#places)
+      if (answer !== null) this.#options.node.remoteShards?.requeue(sent, answer);
     // A command that may block is the last one.
     if (unsent.at(-1)?.sent.command.waits?.(unsent.at(-1)!.sent.args) === true) {
       unsent.pop();

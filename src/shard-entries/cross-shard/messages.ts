@@ -302,6 +302,7 @@ export function readPrepare(reader: TextReader, id: string): Prepare {
 
 const replyBytesWord = "reply-bytes";
 const lacksDiskWord = "lacks-disk";
+const noStubs: Prepared["stubbed"] = { stubs: [], guessedBytes: 0 };
 
 /** The reply of RAFT.PREPARE. */
 export function preparedTexts(prepared: Prepared): readonly string[] {
@@ -310,13 +311,15 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
   writer.text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
   writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
   writer.keys(prepared.existing).textList(prepared.owners);
-  const { isFull, limit, listed, needs, stubbed } = prepared;
+  const { isFull, lacksDisk, limit, listed, needs } = prepared;
+  // The kind of a shortage has its place behind the stubs.
+  const stubbed = prepared.stubbed ?? (isFull === true && lacksDisk === true ? noStubs : null);
   if (listed == null && needs == null && isFull !== true && stubbed == null) return writer.texts;
   writer.optional(listed, (keys) => writeKeysOfShards(writer, keys));
   writeNeeds(writer, needs).flag(isFull === true);
   if (stubbed == null) return writer.texts;
   writeStubs(writer, stubbed.stubs).number(stubbed.guessedBytes);
-  if (prepared.lacksDisk === true) writer.text(lacksDiskWord);
+  if (lacksDisk === true) writer.text(lacksDiskWord);
   if (limit !== undefined) writeSizes(writeLimit(writer, limit), stubbed.stubs);
   return writer.texts;
 }

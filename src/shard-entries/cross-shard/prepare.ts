@@ -138,7 +138,7 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare, probes: read
   const { texts } = writePartCalls(part, prepare);
   const names = lockedNamesOf(keyspace.pins, withLinkedKeys(keyspace, keys));
   // A part that only publishes has a lock too, for which subscribers wait (message-waits.ts).
-  if (prepare.isPipeline && names.length === 0) names.push("");
+  if (prepare.isPipeline && names.length === 0) names.push(keyspace.rules.locksMessagesById ? id : "");
   const earlier = shard.transactions.earlierRoundOf(id);
   if (earlier !== undefined) shard.transactions.end(earlier, false, keyspace.clockMs);
   shard.transactions.prepare(id, { home, isWhole, keys: names, texts });

@@ -217,13 +217,13 @@ test("UNSUBSCRIBE does not pass the client's own message from another shard", ()
   ]);
 });
 
-test("locks are kept while the COMMIT is on a slow line", () => {
+test.each([20_000, 300_000])("locks are kept while a COMMIT of %d bytes is on a slow line", (size) => {
   const { world, whole, network } = worldOf({ shards: 2 });
-  const gateway = world.addGateway();
-  const client = world.talk(gateway, ...["a", "b"].map((tag) => `SET {${tag}}large ${tag.repeat(20_000)}`));
+  const gateway = world.addGateway({ settings: { "leader-wait-timeout": "15000" } });
+  const client = world.talk(gateway, ...["a", "b"].map((tag) => `SET {${tag}}large ${tag.repeat(size)}`));
   network.character = { ...usualNetwork, pipeBytes: 300 };
-  for (const { name } of whole.machines) network.throttle(gateway.name, name, 0.2);
-  expect(client.ask("BITOP AND {a}both {a}large {b}large")).toEqual(["20000"]);
+  for (const { name } of whole.machines) network.throttle(gateway.name, name, size / 100_000);
+  expect(client.ask("BITOP AND {a}both {a}large {b}large")).toEqual([String(size)]);
 });
 
 test("a subscriber that has missed a message is disconnected although it is blocked", () => {
@@ -397,3 +397,47 @@ test.each(["leader", "gateway"])(
     ]);
   },
 );
+
+test("the writes of a connection that is never idle succeed again after one has failed", () => {
+  const { world, whole, leader } = worldOf({ shards: 2, settings: { "leader-wait-timeout": "100" } });
+  const client = world.talk(leader, "PING");
+  for (const machine of world.shards[1].machines) machine.kill();
+  whole.run(100);
+  for (const machine of whole.machines) machine.diskSpeed = { ...machine.diskSpeed, backgroundMsMax: 20 };
+  whole.network.character = { ...usualNetwork, delayMsMax: 10 };
+  client.send("SET {b}name value");
+  for (let left = 300; left > 0; left--) {
+    client.send("GET {a}count", "INCR {a}count");
+    whole.run(10);
+  }
+  expect(client.ask().at(-1)).toMatch(/^\d+$/);
+});
+
+test("messages reach a shard soon although its leader is dead and the next node hangs", () => {
+  const settings = { "proxy-response-timeout": "15000" };
+  const { world, whole, leader } = worldOf({ shards: 2, machines: 5, settings });
+  const [first, second, third] = world.shards[1].machines;
+  const subscriber = world.talk(third, "HELLO 3");
+  subscriber.subscribe("news");
+  first.kill();
+  second.process.standStill(60_000);
+  world.talk(leader, "PUBLISH news late");
+  whole.run(4000);
+  expect(subscriber.takePushes()).toEqual(["[message, news, late]"]);
+});
+
+test("an element is requeued if its reply still waits for messages when the client leaves", () => {
+  const { world, whole, leader, followers } = worldOf({ shards: 2 });
+  const other = world.talk(world.shards[1].leader, "RPUSH {b}jobs one");
+  const worker = whole.connect(leader.name);
+  worker.send(["HELLO", "3"], () => undefined);
+  worker.send(["SUBSCRIBE", "news"], null);
+  whole.run(200);
+  for (const machine of followers) machine.process.standStill(2000);
+  worker.send(["BLPOP", "{b}jobs", "0"], () => undefined);
+  whole.run(100);
+  expect([other.ask("LLEN {b}jobs"), worker.openCount]).toEqual([["0"], 1]);
+  worker.close();
+  whole.run(4000);
+  expect(other.ask("LRANGE {b}jobs 0 -1")).toEqual(["[one]"]);
+});

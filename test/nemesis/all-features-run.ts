@@ -9,7 +9,7 @@ import { CallSource } from "../sim/all-features/call-source.ts";
 import { type Audience, Client } from "../sim/all-features/client.ts";
 import { Causes, hasUnknownOutcome } from "../sim/all-features/deviations.ts";
 import { Features, tierBudgets } from "../sim/all-features/features.ts";
-import { describeOperation, signatureOf, timeoutMsOf } from "../sim/all-features/operation.ts";
+import { describeOperation, timeoutMsOf } from "../sim/all-features/operation.ts";
 import { Parts } from "../sim/all-features/parts.ts";
 import { randomStream } from "../sim/random-stream.ts";
 import { VirtualClient } from "../sim/world/virtual-client.ts";
@@ -53,9 +53,9 @@ export async function runAllFeatures({ place, seed, schedules, durationMs }: All
   const source = new CallSource(random, {
     hasLargeValues: chance(random, 30),
     hasShards: false,
-    isForUpgrade: false,
+    // A run has few operations compared with the simulator's many seeds, and would otherwise miss stale reads.
+    hasReaders: true,
   });
-  addReaders(source);
   const features = new Features(random, new Parts(), { hasShards: false, seesAllKeys: source.seesAllKeys });
   const flags = [...nodeFlags, ...pick(random, modes)];
   for (const [name, value] of Object.entries(features.settings)) flags.push(`--${name}`, value);
@@ -67,7 +67,7 @@ export async function runAllFeatures({ place, seed, schedules, durationMs }: All
   }
   while (fleet.gateways.length < 2) await fleet.addGateway(place, gatewayFlags);
   await untilAllServe(fleet);
-  const audience = audienceOf(fleet, random, findings, { source, login: features.login });
+  const audience = audienceOf(fleet, random, findings, { source, features });
   const clients = Array.from(
     { length: clientCount },
     (_, at) => new Client(`client ${at + 1}`, audience, new SeededRandom(random.uint32())),
@@ -119,22 +119,8 @@ export async function runAllFeatures({ place, seed, schedules, durationMs }: All
   return { counts, findings: findings.list };
 }
 
-/** Some clients prefer reads. A run has few operations compared with the simulator's many seeds, and would otherwise miss stale reads. */
-function addReaders(source: CallSource): void {
-  const drawer = source.drawer.bind(source);
-  source.drawer = (random) => {
-    const draw = drawer(random);
-    const retriesMax = pick(random, [0, 30]);
-    return () => {
-      let args = draw();
-      for (let left = retriesMax; left > 0 && signatureOf(args, 0) !== null; left--) args = draw();
-      return args;
-    };
-  };
-}
-
 /** The world of the clients has the machine's clock and sockets in place of the virtual ones. */
-function audienceOf(fleet: Fleet, random: SeededRandom, findings: Findings, { login, source }): Audience {
+function audienceOf(fleet: Fleet, random: SeededRandom, findings: Findings, { features, source }): Audience {
   const targets = [...fleet.gateways, ...(chance(random, 75) ? fleet.machines : [])];
   const sockets = new BunNetwork(systemClock);
   const connect = (target: string, _port: number, timeoutMs: number, handlers) => {
@@ -180,7 +166,9 @@ function audienceOf(fleet: Fleet, random: SeededRandom, findings: Findings, { lo
     connections: [],
     openSignatures,
     targets: () => targets.map(({ name }) => name),
-    login,
+    features,
+    hearsAllShards: () => true,
+    hasAllShardChannels: () => true,
     isPaused: false,
     isStopped: false,
   };

@@ -27,7 +27,7 @@ export function judge({ causes, connections, digests, directory, endMs }: Logged
     operation.arrivedMs = operation.sentMs -= 0.5;
   const entries = entriesIn(directory, Number.parseInt(digests[0]));
   const replay = new LogReplay(new Map(), new Map());
-  const stamps = [0, ...entries.values().map(({ stampMs }) => stampMs)];
+  const stamps = new Map(entries.entries().map(([index, { stampMs }]) => [index, stampMs]));
   const writes = writesOf(replay.replay(entries, stamps), connections);
   for (const write of writes) write.latestMs = Infinity;
   // Each pass places the replies in the earliest states that fit. That can end a state earlier, and so move other replies in the next pass.

@@ -15,7 +15,6 @@ import { checkDirectory } from "../../src/storage/check/check-directory.ts";
 import { ReadOnlyDisk } from "../../src/storage/disk/read-only-disk.ts";
 import { bodyOf, chainStart } from "../../src/storage/log/record.ts";
 import { storedEntries } from "../../src/storage/log/stored-entries.ts";
-import { runCrossShardSeed, runShardedSeed } from "../sim/shards/sharded-history.ts";
 import { runTakeoverSeed } from "../sim/shards/takeover-history.ts";
 import { Talk } from "../sim/cases/talk.ts";
 import { MoveMaker } from "../sim/shards/move-maker.ts";
@@ -47,8 +46,6 @@ for (let level = featureLevel; level >= oldestLevel; level--) {
 }
 for (const level of [7, 8, 12, 14, 15])
   await record(`migration-${String(level).padStart(2, "0")}`, () => logsOfMigration(level));
-await record("shards-15", () => logsOfHistory((ended) => runShardedSeed(1, { ended })));
-await record("cross-shard-15", () => logsOfHistory((ended) => runCrossShardSeed(1, { ended })));
 await record("takeover-15", () => logsOfHistory((ended) => runTakeoverSeed(1, ended)));
 await record("prefixes-15", () => logsOfHistory(prefixHistory));
 await record("databases-16", logOfDatabases);

@@ -3,15 +3,11 @@
 import { messageOf } from "../../src/base/message-of.ts";
 import { runRandomMoves } from "../shard-state/random-moves.ts";
 import { runRandomMerges } from "../shard-state/random-merges.ts";
-import { resultWithout, runSeed, runWitnessSeed, type SeedResult } from "./history.ts";
+import { resultWithout, runSeed, type SeedResult } from "./history.ts";
 import { runMachineSeed, runReplacementSeed, runWitnessMachineSeed } from "./machines/machine-history.ts";
-import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
 import { runMemberLivenessSeed } from "./lasting/member-history.ts";
-import { runLivenessSeed } from "./lasting/liveness-history.ts";
-import { runGatewaySeed } from "./gateways/gateway-history.ts";
-import { runGatewayReadSeed } from "./gateways/read-history.ts";
 import { runCorruptionSeed } from "./corruption-history.ts";
-import { runAllFeaturesSeed } from "./all-features/history.ts";
+import { type AllFeaturesOptions, runAllFeaturesSeed } from "./all-features/history.ts";
 
 interface Kind {
   readonly run: (...args: Parameters<typeof runSeed>) => SeedResult | Promise<SeedResult>;
@@ -21,23 +17,27 @@ interface Kind {
 
 export const historyKinds = {
   cluster: { run: runSeed, flags: [] },
-  allFeatures: { run: runAllFeaturesSeed, flags: ["all-features"] },
+  allFeatures: { run: withSetting("allFeatures"), flags: ["all-features"] },
   machines: { run: runMachineSeed, flags: ["machines"] },
-  witnesses: { run: runWitnessSeed, flags: ["witnesses"] },
+  witnesses: { run: withSetting("witnesses"), flags: ["witnesses"] },
   witnessMachines: { run: runWitnessMachineSeed, flags: ["witnesses", "machines"] },
   replacements: { run: runReplacementSeed, flags: ["replacements"] },
-  shards: { run: runShardedSeed, flags: ["shards"] },
-  crossShard: { run: runCrossShardSeed, flags: ["cross-shard"] },
+  shards: { run: withSetting("shards"), flags: ["shards"] },
+  crossShard: { run: withSetting("crossShard"), flags: ["cross-shard"] },
   corruption: { run: runCorruptionSeed, flags: ["corruption"] },
-  gateways: { run: runGatewaySeed, flags: ["gateways"] },
-  gatewayReads: { run: runGatewayReadSeed, flags: ["gateway-reads"] },
-  liveness: { run: runLivenessSeed, flags: ["liveness"] },
+  gateways: { run: withSetting("gateways"), flags: ["gateways"] },
+  gatewayReads: { run: withSetting("gatewayReads"), flags: ["gateway-reads"] },
+  liveness: { run: withSetting("liveness"), flags: ["liveness"] },
   memberLiveness: { run: runMemberLivenessSeed, flags: ["liveness", "machines"] },
   logs: { run: (seed) => runBare(seed, runRandomMoves), flags: null },
   shardedClusters: { run: (seed) => runBare(seed, runRandomMerges), flags: null },
 } satisfies Record<string, Kind>;
 
 export type HistoryKind = keyof typeof historyKinds;
+
+function withSetting(setting: AllFeaturesOptions["setting"]): Kind["run"] {
+  return (seed, options) => runAllFeaturesSeed(seed, { ...options, setting });
+}
 
 function runBare(seed: number, history: (seed: number) => unknown): SeedResult {
   try {

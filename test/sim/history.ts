@@ -14,13 +14,12 @@ import { FaultContext } from "./faults/fault-context.ts";
 import { FaultInjector } from "./faults/fault-injector.ts";
 import type { FaultKind } from "./faults/fault-kinds.ts";
 import { SmallDisks } from "./faults/small-disks.ts";
-import { WitnessBacklog } from "./faults/witness-backlog.ts";
 import type { SnapshotCounts } from "./invariants/world-invariants.ts";
 import { Liveness, type Recovery } from "./liveness.ts";
 import { Operator } from "./operator.ts";
 import { SlowDiskTrial } from "./slow-disk-trial.ts";
 import { Supervisor } from "./world/supervisor.ts";
-import { drawSwarm, type Swarm, withWitness } from "./swarm.ts";
+import { drawSwarm, type Swarm } from "./swarm.ts";
 import { VirtualWorld } from "./world/virtual-world.ts";
 import type { WorkloadCounts, WorkloadMaker } from "./workload.ts";
 import { CheckedLoad } from "./workload/checked-load.ts";
@@ -37,8 +36,6 @@ export interface HistoryOptions {
   readonly kinds?: readonly FaultKind[];
   /** Workloads to draw from. */
   readonly workloads?: readonly WorkloadMaker[];
-  /** The cluster has two or four data nodes and a witness. */
-  readonly hasWitness?: boolean;
 }
 
 export interface SeedResult {
@@ -76,10 +73,6 @@ export function runSeed(seed: number, options: HistoryOptions = {}): SeedResult 
   return new History(seed, options).run();
 }
 
-export function runWitnessSeed(seed: number, options: HistoryOptions = {}): SeedResult {
-  return runSeed(seed, { ...options, hasWitness: true });
-}
-
 class History {
   readonly #seed: number;
   readonly #swarm: Swarm;
@@ -95,7 +88,6 @@ class History {
   readonly #tiers: TierTrial | null;
   readonly #pages: PageTrial | null;
   readonly #smallDisks: SmallDisks | null;
-  readonly #backlog: WitnessBacklog | null;
   #feed: FeedTrial | null = null;
   #workloadCounts: () => WorkloadCounts = () => ({ sent: 0, acknowledged: 0, unknown: 0, undecided: 0 });
   #recovery: Recovery | null = null;
@@ -103,9 +95,7 @@ class History {
   constructor(seed: number, options: HistoryOptions) {
     this.#seed = seed;
     this.#options = options;
-    const drawn = drawSwarm(seed, options.kinds);
-    const swarm = options.hasWitness === true ? withWitness(drawn, seed) : drawn;
-    this.#backlog = swarm.witness === undefined ? null : new WitnessBacklog(seed);
+    const swarm = drawSwarm(seed, options.kinds);
     this.#swarm = swarm;
     this.#tiers = TierTrial.of(seed);
     this.#smallDisks = SmallDisks.of(seed);
@@ -199,12 +189,11 @@ class History {
     const world = this.#world;
     const untilMs = world.time.nowMs + this.#swarm.safetyMs;
     let nextMs = world.time.nowMs;
-    while (world.time.nowMs < untilMs || this.#backlog?.isBusy === true) {
+    while (world.time.nowMs < untilMs) {
       this.#supervisor.look();
       this.#archive?.strike();
       this.#tiers?.strike(this.#context);
       this.#smallDisks?.strike(this.#context);
-      this.#backlog?.strike(this.#context);
       if (world.time.nowMs >= nextMs) {
         this.#injector.strike();
         nextMs = world.time.nowMs + 1 + this.#random.below(this.#swarm.faultPauseMsMax);
@@ -214,7 +203,7 @@ class History {
   }
 
   #makeWorld(): VirtualWorld {
-    const { machines, settings, proxies, network, tearsSectors, witness } = this.#swarm;
+    const { machines, settings, proxies, network, tearsSectors } = this.#swarm;
     const world = new VirtualWorld({
       seed: this.#seed,
       machines,
@@ -223,7 +212,7 @@ class History {
         ...(isStandaloneSeed(this.#seed)
           ? { standalone: "yes" }
           : { "follower-proxy": proxies.has(name) ? "yes" : "no" }),
-        ...(name === witness ? { role: "witness" } : this.#tiers?.settings()),
+        ...this.#tiers?.settings(),
       }),
       tearsSectors,
       traceLinesMax: this.#options.traceLinesMax ?? 0,
@@ -252,7 +241,6 @@ class History {
         ...this.#pages?.counts,
         ...this.#smallDisks?.counts,
         ...this.#streamReaders?.counts,
-        ...this.#backlog?.counts,
         duplicate: world.network.duplicates,
         ...crossings(world.invariants.committedStates.values(), boundaryOf(this.#seed)),
       },

@@ -1,6 +1,7 @@
 // A process that runs histories: it is sent seeds, one at a time, and answers with what became of each. A history that
 // fails is run once more, with its text.
 
+import { setCommandGarbageCollector } from "../../src/base/command-garbage.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import type { SeedResult } from "./history.ts";
 import { type HistoryKind, historyKinds } from "./history-kinds.ts";
@@ -24,6 +25,8 @@ async function follow({ seed, linesMax, beyond, histories }: SeedOrder): Promise
   return { ...result, failure: `${result.failure}\nand it went another way when it was run again` };
 }
 
+// A young collection in each long script would take a tenth of the time.
+setCommandGarbageCollector(null);
 process.on("message", async (order: SeedOrder) => process.send?.(await follow(order)));
 process.on("disconnect", () => process.exit(0));
 process.send?.("ready");

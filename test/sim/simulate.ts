@@ -10,16 +10,12 @@
 //   bun run sim -- --mutants --only count-learners
 //   bun run sim -- --mutants --kind cluster=60    does not check again that the seeds 1 to 60 of that kind pass without a bug
 //
-// `--all-features` runs histories with any features and faults together, whose replies are judged by one specification.
-// `--shards` runs histories of several shards, between which slots move; `--cross-shard` the same with transactions over them.
-// `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year.
-// `--witnesses` runs two or four data nodes with a witness, also with `--machines`.
+// `--all-features` runs histories with any features and faults together, whose replies are judged by one specification. `--gateways`,
+// `--gateway-reads`, `--shards`, `--cross-shard`, `--witnesses` and `--liveness` are its settings (all-features/settings.ts).
+// `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year. With `--witnesses` the cluster has
+// a witness. With `--liveness` it has spares, and must make progress under faults that are never repaired.
 // `--replacements` runs histories in which `voter-count` replaces machines that are destroyed or partitioned.
 // `--corruption` runs clusters of one or two nodes with corrupt values.
-// `--gateways` runs histories whose clients connect to gateways, and must not notice the faults of servers.
-// `--gateway-reads` runs histories in which gateways read from deposed leaders, while members change and gateways are paused.
-// `--liveness` never repairs its faults, and requires progress from a majority whose members reach each other. With `--machines`, the
-// cluster has spares, and its machines are rebooted, stopped, wiped, restored and replaced before that.
 // `--beyond` adds faults that are beyond what is promised (fault-kinds.ts). `--jobs` is the number of processes, by default one a core; `--lines` how much text of a failing history to print.
 // Exit status 1 when a seed failed, or when there were faults that never struck.
 
@@ -28,6 +24,7 @@ import { parseArgs } from "node:util";
 import { agedCounters } from "./aged-cluster.ts";
 import { runAllFeaturesSeed } from "./all-features/history.ts";
 import { reduce } from "./all-features/reduce.ts";
+import { settings } from "./all-features/settings.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import type { SeedResult } from "./history.ts";
 import { type HistoryKind, historyKinds } from "./history-kinds.ts";
@@ -77,7 +74,7 @@ async function simulateOne(only: number): Promise<number> {
   const kinds = values.beyond ? [...faultKinds, ...kindsBeyondThePromise] : faultKinds;
   const histories = flaggedKind();
   const { run } = historyKinds[histories];
-  const result = values.reduce ? reduced(only) : await run(only, { traceLinesMax: linesMax, kinds });
+  const result = values.reduce ? await reduced(only) : await run(only, { traceLinesMax: linesMax, kinds });
   const report = new SeedReport();
   report.add(result);
   if (result.failure === null) console.log(result.lines.join("\n"));
@@ -87,10 +84,11 @@ async function simulateOne(only: number): Promise<number> {
   return result.failure === null ? 0 : 1;
 }
 
-function reduced(only: number): SeedResult {
-  if (flaggedKind() !== "allFeatures") refuse("--reduce needs --all-features");
-  const { parts, partsAtFirst, result } = reduce((some) =>
-    runAllFeaturesSeed(only, { traceLinesMax: linesMax }, some),
+async function reduced(only: number): Promise<SeedResult> {
+  const setting = flaggedKind();
+  if (!(setting in settings)) refuse("--reduce needs --all-features, or one of its settings");
+  const { parts, partsAtFirst, result } = await reduce((some) =>
+    runAllFeaturesSeed(only, { setting, parts: some, traceLinesMax: linesMax }),
   );
   console.log([`${parts.length} of ${partsAtFirst} parts are left:`, ...parts].join("\n  "));
   return result;

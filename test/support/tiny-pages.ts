@@ -2,12 +2,13 @@
 
 import { usePageSizes } from "../../src/values/pages/page-sizes.ts";
 
-/** Values that `run` makes must not be used afterwards. */
-export function withTinyPages(run) {
+/** Values that are made until the result is disposed must not be used afterwards. */
+export function useTinyPages() {
   usePageSizes({ pageShift: 7, rowShift: 2, pagedBytesMin: 256 });
-  try {
-    return run();
-  } finally {
-    usePageSizes(null);
-  }
+  return { [Symbol.dispose]: () => usePageSizes(null) };
+}
+
+export function withTinyPages(run) {
+  using _pages = useTinyPages();
+  return run();
 }

@@ -2,6 +2,7 @@
 // about a part that has not been renewed for long; a home notifies the participants of a commit that has not been forgotten for long. This is
 // safe if the coordinator is only slow: its transaction is aborted and retried, or finished for it.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { callback, startTask, type Task } from "../../base/task.ts";
 import type { CallOutcome } from "../../engine/slots/call-outcome.ts";
 import {
@@ -9,8 +10,10 @@ import {
   forgetArgs,
   type Outcome,
   readOutcome,
+  renewArgs,
   resolveArgs,
 } from "../../shard-entries/cross-shard/messages.ts";
+import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import { finalSuccessorOf } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
@@ -126,13 +129,15 @@ export class Resolver {
   }
 
   *#complete(shard: Shard, id: string, decision: Decision): Task<void> {
+    const mayAsk = rulesAt(levelOfAllShards(this.#options.member.replica.stateMachine.keyspace)).renewsLocks;
     let clockMs = this.#clockMs;
     for (const [participant, ending] of decision) {
       if (shard.departed.has(participant)) continue;
-      const finished = yield* this.#ask(
-        finalSuccessorOf(shard.lost, participant),
-        finishArgs(clockMs, id, ending),
-      );
+      const shardId = finalSuccessorOf(shard.lost, participant);
+      // On a slow line, the reply to a FINISH with large values may always come too late.
+      const known = mayAsk ? yield* this.#ask(shardId, renewArgs(id)) : null;
+      const finished =
+        known?.outcome === "committed" ? known : yield* this.#ask(shardId, finishArgs(clockMs, id, ending));
       if (finished === null) return;
       clockMs = Math.max(clockMs, finished.clockMs);
     }

@@ -5,8 +5,9 @@ import { allCommands } from "../../../src/commands/all-commands.ts";
 import type { SeededRandom } from "../../../src/base/random.ts";
 import { goesThroughLog } from "../../../src/engine/command.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
+import { keysOf } from "../../../src/engine/keys-of.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
-import { type Args, commandOf, keysIn } from "./operation.ts";
+import { type Args, channelOf, commandOf, isShardChannel, keysIn } from "./operation.ts";
 
 /** The types of a history, each with the commands without which its keys would stay empty. */
 const fillers = {
@@ -54,7 +55,8 @@ end`;
 /** Repeating nothing uses up the steps at once. */
 const endlessLoop = "while true do local s = (''):rep(1e8) end";
 
-const channels = ["news", "alerts"];
+const channels = ["news", "alerts", "new[s]", "shard news"];
+const hashTags = ["{p}", "{q}", "{r}"];
 
 export function isEndless(args: Args): boolean {
   return args[0] === "EVAL" && args[1].includes(endlessLoop);
@@ -68,6 +70,10 @@ export class CallSource {
   readonly isForUpgrade: boolean;
   /** An operator sets `maxmemory` from time to time. */
   readonly meetsMaxmemory: boolean;
+  /** Each client's keys have one hash tag. */
+  readonly keepsToSlots: boolean;
+  /** Half of the clients send many reads. */
+  readonly hasReaders: boolean;
   /** Those of the last subscriptions that were confirmed. Most messages go there. */
   #recentChannels = channels;
   readonly #commands;
@@ -76,31 +82,59 @@ export class CallSource {
   #uniqueCount = 0;
   #largeBytesLeft = 0;
 
-  constructor(random: SeededRandom, { hasLargeValues, hasShards, isForUpgrade, meetsMaxmemory }) {
+  /** With `hasForeignKeys`, no command finds or removes keys that it does not name. */
+  constructor(random: SeededRandom, options) {
+    const {
+      hasForeignKeys,
+      hasLargeValues,
+      hasReaders,
+      hasShards,
+      isForUpgrade,
+      keepsToSlots,
+      meetsMaxmemory,
+    } = options;
+    this.keepsToSlots = keepsToSlots;
+    this.hasReaders = hasReaders;
     this.meetsMaxmemory = meetsMaxmemory;
     this.isForUpgrade = isForUpgrade;
     const groups = new Set([pick(random, queueGroups)]);
     for (const group of [...Object.keys(fillers), "generic", "server"])
-      if (chance(random, group === "string" ? 30 : 10)) groups.add(group);
-    this.seesAllKeys = groups.has("generic") || groups.has("server");
+      if (chance(random, group === "string" || group === "generic" ? 30 : group === "server" ? 20 : 10))
+        groups.add(group);
     const percent = pick(random, [15, 40, 100]);
     this.#hasShards = hasShards;
     this.#timeoutsMs = pick(random, timeoutSetsMs);
     this.#commands = allCommands.flatMap((command) => {
       const { group, name } = command;
       if (!groups.has(group) || unspecified.has(name) || (hasShards && onOneShard.has(name))) return [];
+      if (command.usesAllKeys !== undefined && (hasForeignKeys || keepsToSlots)) return [];
       if (fillers[group]?.includes(name)) return [command, command];
       const isLikely = command.findsNothing !== undefined && chance(random, 70);
       return isLikely || (command.scope === "data" && chance(random, percent)) ? [command] : [];
     });
-    const draw = this.drawer(random);
+    this.seesAllKeys = this.#commands.some(({ usesAllKeys }) => usesAllKeys !== undefined);
+    const draw = this.drawer(random, "");
     const calls = Array.from({ length: sampledCallCount }, () => draw());
-    this.keys = [...new Set(calls.flatMap(keysIn))];
+    this.keys = keepsToSlots ? hashTags : [...new Set(calls.flatMap(keysIn))];
     if (hasLargeValues) this.#largeBytesLeft = largeBytesMax;
   }
 
+  /** What the keys of one client begin with. */
+  prefix(random: SeededRandom): string {
+    return this.keepsToSlots ? pick(random, hashTags) : "";
+  }
+
   /** A function that returns the next call of one client. */
-  drawer(random: SeededRandom): () => Args {
+  drawer(random: SeededRandom, prefix: string): () => Args {
+    const draw = this.#drawerOfCalls(random);
+    return () => {
+      const args = draw();
+      const places = prefix === "" ? [] : keysOf(commandOf(args), args);
+      return args.map((arg, at) => (places.includes(at) ? prefix + arg : arg));
+    };
+  }
+
+  #drawerOfCalls(random: SeededRandom): () => Args {
     const generator = new CommandGenerator(this.#commands, random.uint32());
     return () => {
       for (;;) {
@@ -127,18 +161,21 @@ export class CallSource {
     return args.with(at, args.at(at).padEnd(sizeBytes, "."));
   }
 
-  /** A channel to subscribe to, which mostly has never had a subscriber. */
+  /** A channel, pattern or shard channel to subscribe to, which mostly has never had a subscriber. */
   channel(random: SeededRandom): string {
-    return chance(random, 30) ? pick(random, channels) : `channel ${++this.#uniqueCount}`;
+    const name = pick(random, ["channel", "channel", "channe[l]", "shard"]);
+    return chance(random, 30) ? pick(random, channels) : `${name} ${++this.#uniqueCount}`;
   }
 
-  subscribed(channel: string): void {
-    this.#recentChannels = [channel, ...this.#recentChannels.slice(0, 3)];
+  subscribed(name: string): void {
+    this.#recentChannels = [name, ...this.#recentChannels.slice(0, 3)];
   }
 
-  publish(random: SeededRandom): Args {
-    const channel = pick(random, chance(random, 25) ? channels : this.#recentChannels);
-    return ["PUBLISH", channel, `message ${++this.#uniqueCount}`];
+  /** With `hasShardChannels`, the client's node or gateway takes those of all slots. */
+  publish(random: SeededRandom, hasShardChannels: boolean): Args {
+    const name = pick(random, chance(random, 25) ? channels : this.#recentChannels);
+    const channel = isShardChannel(name) && !hasShardChannels ? "news" : channelOf(name);
+    return [isShardChannel(channel) ? "SPUBLISH" : "PUBLISH", channel, `message ${++this.#uniqueCount}`];
   }
 
   /** A script that runs `calls`, and then returns their replies unless it `loops`. */
@@ -146,7 +183,7 @@ export class CallSource {
     const number = ++this.#uniqueCount;
     // A node refuses a script that it has stopped shortly before.
     const end = loops && !this.isForUpgrade ? `local number = ${number} ${endlessLoop}` : "return replies";
-    const keys = declaresKeys ? calls.flatMap(keysIn) : [];
+    const keys = declaresKeys || this.keepsToSlots ? calls.flatMap(keysIn) : [];
     const encoded = calls.flatMap((args) => [String(args.length), ...args]);
     // With these flags, `maxmemory` refuses a whole operation or nothing of it, and a refusal commits nothing.
     const flags = `allow-cross-slot-keys${isInTransaction || this.#hasShards ? ",allow-oom" : ""}`;

@@ -14,6 +14,7 @@ import { type Causes, hasUnknownOutcome, isDeviating } from "./deviations.ts";
 import type { Execution } from "./executions.ts";
 import { checkInvalidations } from "./invalidations.ts";
 import { checkMessages, type Published } from "./messages.ts";
+import { checkNotifications, type Notified } from "./notifications.ts";
 import {
   brief,
   type Connection,
@@ -65,6 +66,7 @@ export class Checker {
   /** The keys of each WATCH in the first and in the last state that it may have seen. */
   readonly #watched = new Map<Operation, { first: Watched; last: Watched }>();
   readonly #published: Published[] = [];
+  readonly #notified: Notified[] = [];
   /** By their texts: the writes that have published them. */
   readonly #publishers = new Map<string, Operation>();
   /** The executions that have taken elements which no client has got, and which are not put back yet. */
@@ -98,9 +100,11 @@ export class Checker {
     for (const cursor of this.#cursors.values()) this.#checkEnd(cursor);
     for (const write of this.#taken) this.#checkTaken(write);
     const hasShards = keyspaces.length > 1;
+    const hasMigrations = this.#run.causes.had("migration", [0, Infinity]);
     for (const connection of connections) {
       checkMessages(connection, { ...this.#run, hasShards, published: this.#published });
       if (connection.endedMs >= this.#run.endMs) checkInvalidations(connection, this.#specification);
+      checkNotifications(connection, { ...this.#run, hasMigrations, notified: this.#notified });
       checkRevocations(connection, { ...this.#run, published: this.#published });
       this.#checkClosing(connection);
     }
@@ -146,7 +150,7 @@ export class Checker {
       this.#watched.set((cursor.openWatch = operation), { first, last: first });
     }
     if (kind === "subscribe" || kind === "unsubscribe")
-      return textOf(reply).startsWith(`[${kind}, ${operation.calls[0][1]}, `);
+      return textOf(reply).startsWith(`[${operation.calls[0].join(", ")}, `);
     if (isWait(operation)) return hasWaitedForCopies(operation);
     if (kind === "watch" || kind === "local") return reply.kind !== "error";
     const timeoutMs = timeoutMsOf(operation);
@@ -173,12 +177,9 @@ export class Checker {
     const publisher = this.#publishers.get(message.calls[0][1]);
     if (publisher === undefined) this.#fail(cursor, "nothing that took effect has published this message");
     const place = this.#places.get(publisher);
-    const isInPlace = this.#state === place || this.#state === place + 1;
-    if (
-      isInPlace ||
-      this.#run.causes.explain("message out of place", message, [publisher.sentMs, message.answeredMs])
-    )
-      return true;
+    if (this.#state === place || this.#state === place + 1) return true;
+    const deviation = this.#state < place ? "early message" : "late message";
+    if (this.#run.causes.explain(deviation, message, [publisher.sentMs, message.answeredMs])) return true;
     if (this.#state < place) return false;
     return this.#fail(
       cursor,
@@ -187,12 +188,19 @@ export class Checker {
   }
 
   #write(write: Write): void {
-    const { attempt, execution, isHeard, operation } = write;
-    const specification = this.#specification;
-    specification.setClock(write.clockMs);
+    const { clockMs, execution, operation } = write;
+    this.#specification.setClock(clockMs);
     if (execution.kind === "requeue") this.#requeue(execution.calls[0]);
     if (execution.kind === "eviction") this.#evict(execution);
-    if (operation === null) return;
+    if (operation !== null) this.#runOperation(write);
+    const causedMs = operation?.sentMs ?? execution.atMs;
+    for (const [channel, event] of this.#specification.notified)
+      this.#notified.push({ channel, event, causedMs });
+  }
+
+  #runOperation(write: Write): void {
+    const { attempt, execution, isHeard, operation } = write;
+    const specification = this.#specification;
     const cursor = this.#cursors.get(operation.connection);
     if (isHeard && cursor.connection.operations[cursor.at] !== operation)
       this.#fail(
@@ -309,7 +317,7 @@ function isWait({ calls }: Operation): boolean {
   return calls[0]?.[0] === "WAIT";
 }
 
-/** A shard has at most two copies besides its leader's. */
+/** A shard has at most six copies besides its leader's. */
 function hasWaitedForCopies({
   answeredMs,
   calls: [[, wanted, timeoutMs]],
@@ -317,7 +325,7 @@ function hasWaitedForCopies({
   sentMs,
 }: Operation): boolean {
   const count = Number(textOf(reply));
-  return count <= 2 && (count >= Number(wanted) || answeredMs - sentMs >= Number(timeoutMs) - timeoutSlackMs);
+  return count <= 6 && (count >= Number(wanted) || answeredMs - sentMs >= Number(timeoutMs) - timeoutSlackMs);
 }
 
 function describeWrite({ execution: { atMs, calls, kind }, operation }: Write): string {

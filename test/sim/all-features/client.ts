@@ -10,17 +10,23 @@ import type { VirtualWorld } from "../world/virtual-world.ts";
 import type { Arrivals } from "./arrivals.ts";
 import type { CallSource } from "./call-source.ts";
 import {
+  allNotifications,
   type Args,
   commandOf,
   type Connection,
   errorOf,
   type Operation,
   type OperationKind,
+  isOnData,
+  isShardChannel,
+  signatureOf,
   signaturesOf,
+  subscribingCommandOf,
   timeoutMsOf,
   keysIn,
   describeOperation,
 } from "./operation.ts";
+import type { Features } from "./features.ts";
 import type { Parts } from "./parts.ts";
 import type { Revocation } from "./revocations.ts";
 
@@ -38,12 +44,14 @@ export interface Audience {
   readonly stretch: number;
   /** In percent: how often a client with open operations ends its input, and reads on. */
   readonly halfClosing: number;
-  /** Nodes and gateways. */
-  targets(): readonly string[];
+  /** Nodes and gateways; with a key, those that do not redirect its commands. */
+  targets(key?: string): readonly string[];
+  /** Whether the subscribers of that node or gateway get the notifications of all shards, and can use all shard channels. */
+  hearsAllShards(target: string): boolean;
+  hasAllShardChannels(target: string): boolean;
   /** Whether that node or gateway knows the current leader of its shard. */
   hasLeader(target: string): boolean;
-  /** The commands with which a connection begins. */
-  readonly login: readonly Args[];
+  readonly features: Pick<Features, "hasNotifications" | "login">;
   readonly revocations: Revocation[];
   /** No client sends anything, but blocked ones stay blocked. */
   isPaused: boolean;
@@ -54,6 +62,7 @@ export interface Audience {
 
 const actions = [
   "command",
+  "read",
   "pop",
   "transaction",
   "watch",
@@ -71,11 +80,15 @@ const specialties = [
   ["pop", "command"],
   ["pop", "publish"],
 ] as const;
+/** Stale reads show only if reads follow the writes of other clients closely. */
+const readerMixes = [["read"], ["read", "read", "command"]] as const;
 const openCountMax = 24;
 const rushCount = 4;
 
 export class Client {
   readonly name: string;
+  /** What its keys begin with. */
+  readonly prefix: string;
   readonly #audience: Audience;
   /** For what it sends, and for when it does, so that a shorter wait changes no later command. */
   readonly #random: SeededRandom;
@@ -103,6 +116,7 @@ export class Client {
   #planned: Args[] | null = null;
   #pop: Args | null = null;
   #dbIndex = 0;
+  #wasRedirected = false;
 
   /** A client that `isOccasional` mostly has an idle connection, on which a command can arrive at any stage of a fault. */
   constructor(name: string, audience: Audience, random: SeededRandom, isOccasional: boolean) {
@@ -110,17 +124,23 @@ export class Client {
     this.#audience = audience;
     this.#random = random;
     this.#pace = new SeededRandom(random.uint32());
-    this.#nextCall = audience.source.drawer(random);
-    this.#isWorker = chance(random, isOccasional ? 35 : 25);
+    this.prefix = audience.source.prefix(random);
+    this.#nextCall = audience.source.drawer(random, this.prefix);
+    const isReader = audience.source.hasReaders && chance(random, 50);
+    this.#isWorker = !isReader && chance(random, isOccasional ? 35 : 25);
     this.#prefersBlocking = chance(random, this.#isWorker ? 85 : 15);
     const mix = actions.flatMap((action) => Array.from({ length: pick(random, [0, 0, 1, 3]) }, () => action));
-    this.#actions = chance(random, isOccasional ? 60 : 20)
-      ? pick(random, specialties)
-      : ["command", "pop", ...mix];
+    this.#actions = isReader
+      ? pick(random, readerMixes)
+      : chance(random, isOccasional ? 60 : 20)
+        ? pick(random, specialties)
+        : ["command", "pop", ...mix];
     this.#burstMax = pick(random, isOccasional ? [1, 1, 2] : [1, 1, 3, 10]);
-    this.#pauseMsMax = isOccasional
-      ? pick(random, [400, 1500])
-      : audience.stretch * pick(random, [15, 40, 60, 150]);
+    this.#pauseMsMax = isReader
+      ? pick(random, [40, 150])
+      : isOccasional
+        ? pick(random, [400, 1500])
+        : audience.stretch * pick(random, [15, 40, 60, 150]);
     this.#patience = pick(random, [100, 70, 0, 0]);
     this.#leaving = pick(random, [0, 0, 2]);
   }
@@ -196,8 +216,9 @@ export class Client {
   }
 
   #connect(): void {
-    const { connections, login, targets, world } = this.#audience;
-    const target = pick(this.#random, targets());
+    const { connections, features, hearsAllShards, targets, world } = this.#audience;
+    const target = pick(this.#random, targets(this.#wasRedirected ? this.prefix : undefined));
+    this.#wasRedirected &&= chance(this.#random, 80);
     const protocol = this.#actions.includes("subscribe") ? 3 : pick(this.#random, [2, 3]);
     const name = `${this.name}.${connections.length}`;
     const invalidations = protocol === 3 && chance(this.#random, 40) ? [] : null;
@@ -208,6 +229,7 @@ export class Client {
       operations: [],
       openCount: 0,
       invalidations,
+      notifications: [],
       endedMs: Infinity,
       hasLeft: false,
     };
@@ -221,9 +243,11 @@ export class Client {
     this.#subscribed = new Set();
     this.#watch = null;
     this.#dbIndex = 0;
-    for (const args of login) this.#send("local", [args]);
+    for (const args of features.login) this.#send("local", [args]);
     if (protocol === 3) this.#send("local", [["HELLO", "3"]]);
     if (invalidations !== null) this.#send("local", [["CLIENT", "TRACKING", "ON"]]);
+    if (protocol === 3 && features.hasNotifications && hearsAllShards(target) && chance(this.#random, 25))
+      this.#send("subscribe", [["psubscribe", allNotifications]]);
   }
 
   #processOf(target: string) {
@@ -254,11 +278,10 @@ export class Client {
   }
 
   #do(action: (typeof actions)[number]): void {
-    const random = this.#random;
-    const { source } = this.#audience;
     if (action === "command") this.#send("command", [this.#nextCall()]);
+    else if (action === "read") this.#send("command", [this.#nextRead()]);
     else if (action === "pop") this.#sendPop();
-    else if (action === "publish") this.#send("command", [source.publish(random)]);
+    else if (action === "publish") this.#send("command", [this.#publish()]);
     else if (action === "script") this.#send("command", [this.#script(false)]);
     else if (action === "subscribe") this.#changeSubscription();
     else if (action === "select") this.#select();
@@ -268,10 +291,27 @@ export class Client {
     else this.#planned = null;
   }
 
+  /** A write if the history has hardly any reads. */
+  #nextRead(): Args {
+    let args = this.#nextCall();
+    for (
+      let left = 30;
+      left > 0 && (signatureOf(args, 0) !== null || commandOf(args).waits?.(args) === true);
+      left--
+    )
+      args = this.#nextCall();
+    return args;
+  }
+
+  #publish(): Args {
+    const { hasAllShardChannels, source } = this.#audience;
+    return source.publish(this.#random, hasAllShardChannels(this.#connection.target));
+  }
+
   #sendWatch(): void {
     const random = this.#random;
     this.#planned = this.#transactionCalls();
-    const keys = [...this.#planned.flatMap(keysIn), pick(random, this.#audience.source.keys)];
+    const keys = [...this.#planned.flatMap(keysIn), this.prefix || pick(random, this.#audience.source.keys)];
     this.#watch = this.#send("watch", [["WATCH", pick(random, keys), pick(random, keys)]]);
   }
 
@@ -290,19 +330,20 @@ export class Client {
     const mayPublish = this.#actions.includes("publish");
     const calls = [];
     for (const count = 1 + random.below(4); calls.length < count;) {
-      const args =
-        mayPublish && chance(random, 10) ? this.#audience.source.publish(random) : this.#nextCall();
+      const args = mayPublish && chance(random, 10) ? this.#publish() : this.#nextCall();
       if (!commandOf(args).flags.includes(excludedFlag)) calls.push(args);
     }
     return calls;
   }
 
   #changeSubscription(): void {
-    const channel = pick(this.#random, [...this.#subscribed, this.#audience.source.channel(this.#random)]);
-    const wasSubscribed = this.#subscribed.delete(channel);
-    if (!wasSubscribed) this.#subscribed.add(channel);
+    const { hasAllShardChannels, source } = this.#audience;
+    const name = pick(this.#random, [...this.#subscribed, source.channel(this.#random)]);
+    if (isShardChannel(name) && !hasAllShardChannels(this.#connection.target)) return;
+    const wasSubscribed = this.#subscribed.delete(name);
+    if (!wasSubscribed) this.#subscribed.add(name);
     const kind = wasSubscribed ? "unsubscribe" : "subscribe";
-    this.#send(kind, [[kind, channel]]);
+    this.#send(kind, [[subscribingCommandOf(kind, name), name]]);
   }
 
   #select(): void {
@@ -313,7 +354,7 @@ export class Client {
 
   /** Null, without sending anything, if a like write is open or the operation is left out. */
   #send(kind: OperationKind, calls: readonly Args[]): Operation | null {
-    const { openSignatures, parts, world } = this.#audience;
+    const { openSignatures, parts, source, world } = this.#audience;
     const operation: Operation = {
       kind,
       calls,
@@ -327,9 +368,11 @@ export class Client {
     };
     const signatures = signaturesOf(operation);
     if (this.#socket.isOver || this.#connection.hasEndedInput === true) return null;
+    // As in Redis Cluster, commands for different shards have no order.
+    const mayPass = ({ operation: other }) => isOnData(other) && isKeyless(other) !== isKeyless(operation);
+    if (source.keepsToSlots && isOnData(operation) && this.#open.some(mayPass)) return null;
     if (signatures.some((each) => openSignatures.has(each))) return null;
-    const isOptional = kind === "command" || kind === "transaction";
-    if (isOptional && !parts.hasNext(this.name, () => describeOperation(operation))) return null;
+    if (isOnData(operation) && !parts.hasNext(this.name, () => describeOperation(operation))) return null;
     for (const signature of signatures) openSignatures.add(signature);
     const sent = kind === "transaction" ? [["MULTI"], ...calls, ["EXEC"]] : calls;
     this.#connection.openCount = this.#open.push({ operation, skippedCount: sent.length - 1 });
@@ -343,8 +386,17 @@ export class Client {
     const connection = this.#connection;
     const { nowMs } = world.time;
     const [name, ...texts] = reply.kind === "push" ? reply.items.map(textOf) : [];
-    if (name === "message") {
-      const message = { kind: "message", calls: [texts], dbIndex: 0, connection, watch: null, reply };
+    if (name === "pmessage" && texts[0] === allNotifications)
+      return void connection.notifications.push(texts.slice(1));
+    if (name?.endsWith("message") === true) {
+      const message = {
+        kind: "message",
+        calls: [[texts[0], texts.at(-1)]],
+        dbIndex: 0,
+        connection,
+        watch: null,
+        reply,
+      };
       return void connection.operations.push({ ...message, sentMs: nowMs, answeredMs: nowMs });
     }
     if (name === "invalidate") {
@@ -363,13 +415,21 @@ export class Client {
     connection.operations.push(operation);
     const mayRunLater = errorOf(operation)?.startsWith("TIMEOUT") === true;
     if (!mayRunLater) for (const signature of signaturesOf(operation)) openSignatures.delete(signature);
-    if (operation.kind === "subscribe") this.#audience.source.subscribed(operation.calls[0][1]);
+    const subscribed = operation.kind === "subscribe" ? operation.calls[0][1] : allNotifications;
+    if (subscribed !== allNotifications) this.#audience.source.subscribed(subscribed);
+    const isRedirected = errorOf(operation)?.includes("MOVED ") === true;
+    this.#wasRedirected ||= isRedirected;
     // What follows would run as another user, or in another database or protocol.
     if (operation.kind === "local" && reply.kind === "error") this.leave();
+    else if (isRedirected && this.#open.length === 0) this.leave();
   }
 
   #ended(): void {
     this.#connection.endedMs = this.#audience.world.time.nowMs;
     this.#connection.operations.push(...this.#open.splice(0).map(({ operation }) => operation));
   }
+}
+
+function isKeyless({ calls }: Operation): boolean {
+  return calls.every((args) => args[0] === "SPUBLISH" || keysIn(args).length === 0);
 }

@@ -6,6 +6,8 @@ import { type Connection, errorOf, type Operation, signaturesOf } from "./operat
 
 /**
  *   leading     the node leads the only shard
+ *   shards      there are several shards
+ *   cluster mode  the nodes treat their clients as those of Redis Cluster
  *   lossy       the network loses packets, or is slow
  *   server      a node is faulty, or its links are
  *   loss        the process has died or hangs
@@ -23,6 +25,8 @@ import { type Connection, errorOf, type Operation, signaturesOf } from "./operat
  */
 export type CauseKind =
   | "leading"
+  | "shards"
+  | "cluster mode"
   | "lossy"
   | "server"
   | "loss"
@@ -59,7 +63,8 @@ export const deviations = {
   "lost element": "no element, although its blocked pop has taken one",
   message: "a message from before its `SUBSCRIBE`, or not the last ones before its `UNSUBSCRIBE`",
   "overtaken message": "a message after a later one, or after a later change of subscriptions",
-  "message out of place": "a message before or after its place among the replies",
+  "early message": "a message before the reply to a command that was executed earlier",
+  "late message": "a message after the reply to a command that was executed later",
 } as const;
 
 export type Deviation = keyof typeof deviations | "early timeout";
@@ -89,6 +94,7 @@ const outOfSpace = /^(EXECABORT .*)?MISCONF /;
 const outage = /^(EXECABORT .*)?(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN) /;
 const notLoggedIn = /^(EXECABORT .*)?(NOPERM|NOAUTH|WRONGPASS) /;
 const noCluster = /^(EXECABORT .*)?NOCLUSTER /;
+const redirection = /^(EXECABORT .*)?(MOVED|ASK|CROSSSLOT) /;
 const givenUpRead = /^ERR Two leaders were lost/;
 const stoppedScript = /^(EXECABORT .*)?ERR (Script stopped after \d+ steps|This script was stopped at)/;
 
@@ -192,10 +198,15 @@ export const acceptedDeviations: readonly Row[] = [
     holds: ({ had }) => had("server"),
   },
   {
-    deviation: "message out of place",
+    deviation: "early message",
     cause:
       "The client is not connected to the leader of the only shard, so its messages and replies take different ways.",
     holds: ({ connection, had }) => !had("leading", connection.target) || had("server"),
+  },
+  {
+    deviation: "late message",
+    cause: "There are several shards, whose writes have no common order, or a node or a link has failed.",
+    holds: ({ had }) => had("shards") || had("server"),
   },
   {
     deviation: "lost element",
@@ -208,7 +219,20 @@ export const acceptedDeviations: readonly Row[] = [
 
 /** Redis does these things too, but the specification does not. The manual's table does not list them. */
 const asInRedis: readonly Row[] = [
-  { deviation: "early timeout", cause: "A wall clock jumps ahead.", holds: ({ had }) => had("clock") },
+  { deviation: "early timeout", cause: "A clock jumps ahead, or is fast.", holds: ({ had }) => had("clock") },
+  {
+    deviation: "error",
+    cause: "As in Redis Cluster, the node does not serve the slot, or not now.",
+    holds: ({ error, had, isOnGateway }) =>
+      had("cluster mode") &&
+      !isOnGateway &&
+      (redirection.test(error) || (/TRYAGAIN /.test(error) && had("migration"))),
+  },
+  {
+    deviation: "overtaken message",
+    cause: "As in Redis Cluster, PUBLISH does not wait for the other shards.",
+    holds: ({ had, isOnGateway }) => had("cluster mode") && !isOnGateway,
+  },
   {
     deviation: "error",
     cause: "The data exceed `maxmemory`, and no key may be evicted.",
@@ -235,8 +259,8 @@ const asInRedis: readonly Row[] = [
 export function isDeviating(error: string | null): boolean {
   return (
     error !== null &&
-    [outOfMemory, outOfSpace, outage, stoppedScript, givenUpRead, notLoggedIn, noCluster].some((pattern) =>
-      pattern.test(error),
+    [outOfMemory, outOfSpace, outage, stoppedScript, givenUpRead, notLoggedIn, noCluster, redirection].some(
+      (pattern) => pattern.test(error),
     )
   );
 }

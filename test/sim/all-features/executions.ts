@@ -44,7 +44,7 @@ export interface Execution {
 /** Has to watch the world from its start. */
 export class CommitTimes {
   /** By the shard's id and the index. */
-  readonly byShard = new Map<string, number[]>();
+  readonly byShard = new Map<string, Map<number, number>>();
   readonly #world: VirtualWorld;
 
   constructor(world: VirtualWorld) {
@@ -54,17 +54,20 @@ export class CommitTimes {
 
   #look(): void {
     for (const [id, { appliedIndex }] of this.#world.invariants.committedStates) {
-      const times = this.byShard.getOrInsertComputed(id, () => [0]);
-      while (times.length <= appliedIndex) times.push(this.#world.time.nowMs);
+      const times = this.byShard.getOrInsertComputed(id, () => new Map());
+      const { entries } = this.#world.invariants.referenceOf(id);
+      for (let index = appliedIndex; times.size < entries.size; index--)
+        times.set(index, this.#world.time.nowMs);
     }
   }
 }
 
 /**
- * Runs `work`, and fills `pipelines` with the steps of each pipeline's transaction by its id: no log has their order across shards.
+ * Until it is disposed, `steps` gets those of each pipeline's transaction by its id: no log has their order across shards.
  * A transaction that only asks whether a blocked command could be served has none.
  */
-export function recordingPipelines(pipelines: Map<string, unknown>, work: () => void): void {
+export function recordPipelines() {
+  const pipelines = new Map<string, unknown>();
   const { run } = TwoPhaseCommit.prototype;
   TwoPhaseCommit.prototype.run = function (this: TwoPhaseCommit) {
     const { isPipeline, steps } = this.attempt.plan;
@@ -72,11 +75,7 @@ export function recordingPipelines(pipelines: Map<string, unknown>, work: () => 
     else if (steps[0]?.args[0] === readyCommand.name) pipelines.set(this.id, []);
     return run.call(this);
   };
-  try {
-    work();
-  } finally {
-    TwoPhaseCommit.prototype.run = run;
-  }
+  return { steps: pipelines, [Symbol.dispose]: () => void (TwoPhaseCommit.prototype.run = run) };
 }
 
 /** In the order in which they took effect. */
@@ -89,9 +88,11 @@ export function executionsOf(world: VirtualWorld, { byShard }: CommitTimes, pipe
     executeSeparately.call(this, call, reply);
   };
   try {
-    const all = [...byShard].flatMap(([id, times]) =>
-      (replay = new LogReplay(pipelines, partClocks)).replay(world.invariants.referenceOf(id).entries, times),
-    );
+    const all = [...byShard].flatMap(([id, times]) => {
+      const reference = world.invariants.referenceOf(id);
+      replay = reference.begun(new LogReplay(pipelines, partClocks));
+      return replay.replay(reference.entries, times);
+    });
     const byStep = Map.groupBy(all, ({ servedBy }) => servedBy);
     const withServed = (one: Execution) =>
       [one, ...((one.step && byStep.get(one.step)) ?? [])].map((each) =>
@@ -140,9 +141,9 @@ export class LogReplay extends StateMachine {
     this.#partClocks = partClocks;
   }
 
-  replay(entries, commitTimes: readonly number[]): Execution[] {
+  replay(entries, commitTimes: ReadonlyMap<number, number>): Execution[] {
     for (const [index, { body, membership, stampMs, term }] of entries) {
-      this.#atMs = commitTimes[index];
+      this.#atMs = commitTimes.get(index);
       const expires = this.keyspace.nextDeadlineMs <= stampMs;
       this.beginEntry({ index, stampMs, term, membership });
       if (expires) this.#add("expiry", [], "");
@@ -196,6 +197,7 @@ export class LogReplay extends StateMachine {
     // A COMMIT may be repeated.
     if (checked === null) return;
     this.#prepared.set(id, null);
+    if (outcome.replies.length > 0 && outcome.replies.every(isDenial)) return;
     const { atMs, triedCount } = endings.get(this.keyspace.shard.id);
     const steps = this.#pipelines.get(id);
     const common = { kind: "write", atMs: this.#atMs, level: this.keyspace.level } as const;
@@ -239,6 +241,11 @@ export class LogReplay extends StateMachine {
       ...details,
     });
   }
+}
+
+/** Whether an encoded reply has nothing but the errors for a deleted user. */
+function isDenial(reply: string): boolean {
+  return /^(\*\d+\r\n|-(NOPERM|ERR ACL failure in script).*\r\n)+$/.test(reply) && reply.includes("-");
 }
 
 /** Those of a transaction, or the call itself. */

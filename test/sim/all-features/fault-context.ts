@@ -6,21 +6,23 @@ import { runSteps, type Steps } from "../gateways/steps.ts";
 import type { MoveMaker } from "../shards/move-maker.ts";
 import type { Swarm } from "../swarm.ts";
 import type { Supervisor } from "../world/supervisor.ts";
-import type { VirtualMachine } from "../world/virtual-machine.ts";
 import type { Audience } from "./client.ts";
 import type { CauseKind, Causes } from "./deviations.ts";
+import type { Plan } from "./plan.ts";
 
 export interface FaultContext {
   readonly world: GatewayWorld;
   readonly audience: Audience;
+  readonly plan: Plan;
+  readonly hasArchive: boolean;
   readonly causes: Causes;
   readonly mover: MoveMaker;
   /** Those that have keys. */
   readonly slots: readonly number[];
   readonly random: SeededRandom;
   readonly swarm: Swarm;
-  /** For the machines whose processes may exit because of their disks. */
-  readonly supervisors: Map<VirtualMachine, Supervisor>;
+  /** For the shards whose processes may exit because of their disks, by the first letter of their machines' names. */
+  readonly supervisors: Map<string, Supervisor>;
   /** Faults by kind, to which these are added. */
   readonly counts: Record<string, number>;
 }
@@ -70,4 +72,8 @@ export function aWhile({ random, swarm }: FaultContext): number {
 /** The first moments of a fault are the most telling, so all clients are active in them. */
 export function rush({ audience, swarm }: FaultContext): void {
   for (const client of audience.clients) client.rush(swarm.electionTimeoutMs);
+}
+
+export function isUp({ process }): boolean {
+  return process?.node.raftStatus().state === "up";
 }

@@ -5,9 +5,9 @@ import { featureLevel } from "../../../src/base/version.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
 import { successiveFaults, ToleratedFaults, toleratedKinds } from "../gateways/tolerated-faults.ts";
-import { randomStream } from "../random-stream.ts";
 import { observerOfSteps } from "../world/step-observer.ts";
-import { beginCause, beginRestart, type FaultContext, recordFault, rush } from "./fault-context.ts";
+import { beginCause, beginRestart, type FaultContext, isUp, recordFault, rush } from "./fault-context.ts";
+import { outlastFaults } from "./lasting.ts";
 import { operatorTools } from "./operator-tools.ts";
 import { type Family, repeatedFaults } from "./repeated-faults.ts";
 import { storm } from "./storm.ts";
@@ -18,34 +18,29 @@ const electionTimeoutsOfRestart = 8;
 const restLimitMs = 60_000;
 
 export class Faults {
-  readonly #seed: number;
   readonly #context: FaultContext;
   #isStriking = true;
   #runningCount = 0;
 
-  constructor(seed: number, context: FaultContext) {
-    this.#seed = seed;
+  constructor(context: FaultContext) {
     this.#context = context;
   }
 
-  /** Returns when all faults are over. */
-  strikeFor(forMs: number): void {
-    const { shards, whole } = this.#context.world;
+  /** Resolves when all faults are over. */
+  async strikeFor(forMs: number): Promise<void> {
+    const { plan, world } = this.#context;
+    const { shards, whole } = world;
     this.#followNodes();
-    for (const family of repeatedFaults) {
-      const context = this.#draw(family.name, family.applies?.(this.#context) === false ? 0 : family.percent);
-      if (context !== null) runSteps(whole, this.#repeat(family, context));
-    }
-    const ofTools = randomStream(this.#seed, "operator-tools");
-    for (const family of operatorTools) {
-      const context = this.#draw(family.name, family.percent, ofTools);
+    for (const family of [...repeatedFaults, ...operatorTools]) {
+      const context =
+        family.applies?.(this.#context) === false ? null : this.#draw(family.name, family.percent);
       if (context !== null) runSteps(whole, this.#repeat(family, context));
     }
     const idle = this.#draw("idle time", 40);
-    const frozen = this.#draw("frozen process", idle === null ? 0 : 80);
+    const frozen = idle && this.#draw("frozen process", 80);
     const powerCut = this.#draw("power cut of a shard", 10);
     const servers = shards.flatMap((shard, at) => {
-      const context = this.#draw(`faults of shard ${at + 1}`, 80);
+      const context = this.#draw(`faults of shard ${at + 1}`, 80, "tolerated faults");
       return context === null ? [] : serverFaultsOf(shard, context);
     });
     if (this.#context.audience.source.isForUpgrade) upgrade(this.#context, forMs);
@@ -54,9 +49,9 @@ export class Faults {
     if (frozen !== null) freeze(frozen);
     if (powerCut !== null) cutPower(powerCut);
     for (const each of servers) each.start();
-    whole.run(forMs);
+    whole.run(servers.length === 0 || plan.isLasting ? forMs / 2 : forMs);
     for (const each of servers) each.stop();
-    const stormy = this.#draw("storm", 30);
+    const stormy = plan.isLasting ? null : this.#draw("storm", 30);
     this.#isStriking = stormy !== null;
     whole.runUntil(
       "the faults of the servers are over",
@@ -65,13 +60,15 @@ export class Faults {
     );
     if (stormy !== null) storm(stormy);
     this.#isStriking = false;
+    whole.network.character = { ...whole.network.character, lossEvery: 0 };
     whole.runUntil("the faults are over", () => this.#runningCount === 0, restLimitMs);
+    if (plan.isLasting) await outlastFaults(this.#context);
   }
 
   /** Null if the seed leaves that family out. */
-  #draw(name: string, percent: number, source = this.#context.random): FaultContext | null {
-    const random = new SeededRandom(source.uint32());
-    return chance(random, percent) && this.#context.audience.parts.has(name)
+  #draw(name: string, percent: number, kind = name): FaultContext | null {
+    const random = new SeededRandom(this.#context.random.uint32());
+    return this.#context.audience.parts.draws(random, name, percent, kind)
       ? { ...this.#context, random }
       : null;
   }
@@ -125,7 +122,8 @@ export class Faults {
 function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
   const { audience, causes, counts, random, swarm, world } = context;
   const { electionTimeoutMs } = swarm;
-  const isCalm = chance(random, 70);
+  const onlyReplaces = audience.parts.draws(random, "only replaced leaders", 5);
+  const isCalm = chance(random, 70) && !onlyReplaces;
   const struck = (name: string, isLost: boolean) => {
     const end = beginCause(context, "server", [{ name }]);
     const loss = isLost ? causes.begin("loss", name, world.whole.time.nowMs) : {};
@@ -146,12 +144,8 @@ function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
   );
   const chosen = [pick(random, usable), ...usable.filter(() => chance(random, percent))];
   // Half of the faults have two steps, which the others would seldom bring about by chance.
-  const kinds = chosen.flatMap((kind) => [kind, pick(random, successiveFaults)]);
-  const { time } = world.whole;
-  const markMessages =
-    (untilMs = time.nowMs + 3 * electionTimeoutMs) =>
-    () =>
-      time.nowMs > untilMs;
+  const mixed = chosen.flatMap((kind) => [kind, pick(random, successiveFaults)]);
+  const kinds = onlyReplaces ? ["replace"] : mixed;
   return new ToleratedFaults({
     world,
     shard,
@@ -161,7 +155,6 @@ function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
     kinds,
     prepare: isCalm ? () => calmDown(context) : undefined,
     struck,
-    markMessages,
   });
 }
 
@@ -172,8 +165,11 @@ function* calmDown({ audience, swarm }: FaultContext): Steps {
   for (const target of audience.targets()) audience.quietTargets.add(target);
   yield electionTimeoutMs / 4;
   // Workers alone do not empty a list whose elements they move in a circle.
-  const keys = new Set(clients.flatMap(({ polledKeys }) => polledKeys));
-  if (keys.size > 0) clients.some((client) => client.sendIfIdle(["DEL", ...keys]));
+  const all = new Set(clients.flatMap(({ polledKeys }) => polledKeys));
+  clients.some((client) => {
+    const keys = [...all].filter((key) => key.startsWith(client.prefix));
+    return keys.length > 0 && client.sendIfIdle(["DEL", ...keys]);
+  });
   yield electionTimeoutMs / 2;
 }
 
@@ -262,8 +258,4 @@ function cutPower(context: FaultContext): void {
   }
   world.whole.runUntil("the shard is back", () => machines.every(isUp) && shard.leader !== undefined);
   for (const end of ends) end();
-}
-
-function isUp({ process }): boolean {
-  return process.node.raftStatus().state === "up";
 }

@@ -1,7 +1,7 @@
 // The features that a seed switches on, and that must not change any reply: a tier, a user with rules, a change feed, notifications, a
 // search index and a pinned database.
 
-import type { SeededRandom } from "../../../src/base/random.ts";
+import { SeededRandom } from "../../../src/base/random.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import type { GatewayWorld } from "../gateways/gateway-world.ts";
 import { textOf } from "../world/virtual-client.ts";
@@ -9,13 +9,18 @@ import type { Settings } from "../world/virtual-process.ts";
 import type { Args } from "./operation.ts";
 import type { Parts } from "./parts.ts";
 
-/** Its streams are keys that the specification does not have. */
-export const feedName = "the-feed";
+const feedName = "the-feed";
 export const tierBudgets = ["0", "1", "1", "1", "300", "2kb"];
 export const userName = "app";
 export const userDefinition = `ACL SETUSER ${userName} reset on >secret %R~* %W~* &* +@all -debug`.split(" ");
 
+/** Whether a feed, a side workload, a probe or a fault has written the key. The specification has no such keys. */
+export function isForeignKey(key: string): boolean {
+  return /feed|\}all$|^(doc|kept):|fed:|^\{[xyz]\}.{4}|^(backlog|filling|removed)$/.test(key);
+}
+
 export class Features {
+  readonly hasNotifications: boolean;
   readonly hasTier: boolean;
   /** The commands with which a connection begins. */
   readonly login: readonly Args[];
@@ -25,17 +30,23 @@ export class Features {
   readonly #setUp: Args[] = [];
 
   /** `seesAllKeys`: the clients use commands that would find or remove the streams of a feed. */
-  constructor(random: SeededRandom, parts: Parts, { hasShards, seesAllKeys }) {
-    const draw = (name: string, percent: number): boolean => chance(random, percent) && parts.has(name);
-    this.#random = random;
-    this.hasTier = draw("tier", 25);
-    this.settings = draw("notifications", 20) ? { "notify-keyspace-events": "KEA" } : {};
+  constructor(
+    random: SeededRandom,
+    parts: Parts,
+    { hasShards, isLasting = false, mayPin = true, seesAllKeys },
+  ) {
+    const draw = (name: string, percent: number): boolean => parts.draws(random, name, percent);
+    this.#random = new SeededRandom(random.uint32());
+    // Tiny pages would make the large values of the probes too slow.
+    this.hasTier = !isLasting && draw("tier", 25);
+    this.hasNotifications = draw("notifications", 25);
+    this.settings = this.hasNotifications ? { "notify-keyspace-events": "KEA" } : {};
     this.login = draw("user", 25) ? [["AUTH", userName, "secret"]] : [];
     if (this.login.length > 0) this.#setUp.push(userDefinition);
-    if (draw("change feed", seesAllKeys ? 0 : 25))
+    if (!seesAllKeys && draw("change feed", 25))
       this.#setUp.push(["CHANGEFEED", "CREATE", feedName, "MAXLEN", "10", ...pick(random, [[], ["VALUES"]])]);
     if (draw("search index", 20)) this.#setUp.push("FT.CREATE index ON HASH SCHEMA a TEXT b TAG".split(" "));
-    if (draw("pinned database", hasShards ? 20 : 0)) this.#setUp.push(["CLUSTER", "PINDB", "1"]);
+    if (hasShards && mayPin && draw("pinned database", 20)) this.#setUp.push(["CLUSTER", "PINDB", "1"]);
   }
 
   /** The commands that `setUp` sends. */

@@ -9,16 +9,16 @@ import { reduce } from "./reduce.ts";
 /** It has a short history. */
 const seed = 3;
 
-test("a history with all features passes, and its seed repeats it", () => {
-  const { failure, hash, workload } = runAllFeaturesSeed(seed);
+test("a history with all features passes, and its seed repeats it", async () => {
+  const { failure, hash, workload } = await runAllFeaturesSeed(seed);
   expect(failure).toBeNull();
   expect(workload.acknowledged).toBeGreaterThan(50);
-  expect(runAllFeaturesSeed(seed).hash).toBe(hash);
+  expect((await runAllFeaturesSeed(seed)).hash).toBe(hash);
 });
 
-test("a client that is left out sends nothing", () => {
+test("a client that is left out sends nothing", async () => {
   const parts = new Parts(new Set(["client 1"]));
-  expect(runAllFeaturesSeed(seed, {}, parts).failure).toBeNull();
+  expect((await runAllFeaturesSeed(seed, { parts })).failure).toBeNull();
   const clients = new Set(parts.used.keys().map((name) => name.split(" #")[0]));
   expect([clients.has("client 1"), clients.has("client 2")]).toEqual([false, true]);
 });
@@ -34,8 +34,8 @@ function runWithTwoCauses(parts) {
   return resultWithout(1, sent.includes("c60") ? failure : null);
 }
 
-test("reduce() keeps only the parts that the same failure needs", () => {
-  const { parts, partsAtFirst, result } = reduce(runWithTwoCauses);
+test("reduce() keeps only the parts that the same failure needs", async () => {
+  const { parts, partsAtFirst, result } = await reduce(runWithTwoCauses);
   expect([partsAtFirst, result.failure]).toEqual([303, "the data differ"]);
   expect(parts).toEqual(["a", "a #17", "c", "c #60"]);
 });

@@ -5,131 +5,104 @@ import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { featureLevel } from "../../../src/base/version.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
-import { withTinyPages } from "../../support/tiny-pages.ts";
+import { useTinyPages } from "../../support/tiny-pages.ts";
+import { age, crossings } from "../aged-cluster.ts";
 import { GatewayWorld, type GatewayWorldOptions } from "../gateways/gateway-world.ts";
 import { describeFailure, type HistoryOptions, resultWithout, type SeedResult } from "../history.ts";
+import { numberMachines } from "../lasting/path-faults.ts";
 import { randomStream } from "../random-stream.ts";
+import { DefinitionMaker } from "../shards/definition-maker.ts";
+import { DefinitionWatch } from "../shards/definition-watch.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
-import { drawSwarm, type Swarm } from "../swarm.ts";
+import { OwnershipWatch } from "../shards/ownership-watch.ts";
+import { TransactionWatch } from "../shards/transaction-watch.ts";
 import { Arrivals } from "./arrivals.ts";
-import { CallSource } from "./call-source.ts";
 import { Checker } from "./checker.ts";
 import { type Audience, Client } from "./client.ts";
 import { Causes, hasUnknownOutcome } from "./deviations.ts";
-import { CommitTimes, executionsOf, recordingPipelines } from "./executions.ts";
+import { CommitTimes, executionsOf, recordPipelines } from "./executions.ts";
 import type { FaultContext } from "./fault-context.ts";
 import { Faults } from "./faults.ts";
-import { Features } from "./features.ts";
-import { Parts } from "./parts.ts";
-import { writesOf } from "./write-order.ts";
 import { describeOperation } from "./operation.ts";
+import { Parts } from "./parts.ts";
+import { drawPlan, type Plan } from "./plan.ts";
+import { type Setting, settings } from "./settings.ts";
+import { SideWorkloads } from "./side-workloads.ts";
+import { writesOf } from "./write-order.ts";
 
-/** The length of a history is a multiple of the election timeout, and its cost grows with that. */
-const electionTimeoutMsMax = 400;
+export interface AllFeaturesOptions extends HistoryOptions {
+  readonly setting?: keyof typeof settings;
+  readonly parts?: Parts;
+}
+
 const electionTimeoutsOfFaults = 8;
-/** Long enough for several elections on a network that loses packets. */
-const patientSettings = { "leader-wait-timeout": "15000", "proxy-response-timeout": "15000" };
 const slowPipeBytes = 1000;
 const restLimitMs = 60_000;
 
-export function runAllFeaturesSeed(
-  seed: number,
-  { traceLinesMax = 0 }: HistoryOptions = {},
-  parts = new Parts(),
-): SeedResult {
-  return new History(seed, traceLinesMax, parts).run();
+export function runAllFeaturesSeed(seed: number, options: AllFeaturesOptions = {}): Promise<SeedResult> {
+  const { parts = new Parts(), setting = "allFeatures", traceLinesMax = 0 } = options;
+  return new History(seed, traceLinesMax, parts, settings[setting]).run();
 }
 
 class History {
   readonly #seed: number;
   readonly #random: SeededRandom;
-  readonly #swarm: Swarm;
-  readonly #features: Features;
+  readonly #plan: Plan;
   readonly #world: GatewayWorld;
+  readonly #sideWorkloads: SideWorkloads;
   readonly #commitTimes: CommitTimes;
+  readonly #ownership: OwnershipWatch;
+  readonly #transactions: TransactionWatch;
   readonly #causes: Causes;
   readonly #audience: Audience;
   readonly #mover: MoveMaker;
   readonly #slots: readonly number[];
-  readonly #gatewayCount: number;
-  readonly #timeouts: Record<string, string>;
-  /** Clients connect to nodes too. */
-  readonly #usesNodes: boolean;
   readonly #counts: Record<string, number> = {};
   readonly #supervisors: FaultContext["supervisors"] = new Map();
 
-  constructor(seed: number, traceLinesMax: number, parts: Parts) {
+  constructor(seed: number, traceLinesMax: number, parts: Parts, setting: Setting) {
     const random = randomStream(seed, "all-features");
+    parts.percents = setting.percents;
+    const plan = drawPlan(random, parts, setting);
+    const { gatewayCount, hasWitness, isPatient, nodeSettings, shardCount, source, swarm } = plan;
     this.#seed = seed;
     this.#random = random;
-    do this.#swarm = drawSwarm(random.uint32());
-    while (this.#swarm.electionTimeoutMs > electionTimeoutMsMax);
-    if (chance(random, 40)) this.#swarm = withLastingLinks(this.#swarm);
-    const { connectionTimeoutMs, electionTimeoutMs, responseTimeoutMs } = this.#swarm;
-    const isPatient = chance(random, 70);
-    this.#timeouts = isPatient
-      ? patientSettings
-      : {
-          "leader-wait-timeout": pick(random, ["100", "500"]),
-          "proxy-response-timeout": pick(random, ["1000", "4000"]),
-        };
-    const shards = pick(random, [1, 1, 1, 2, 2, 3]);
-    const hasLargeValues = chance(random, 15) && parts.has("large values");
-    if (hasLargeValues) this.#swarm = forLargeValues(this.#swarm);
-    const isForUpgrade = chance(random, 12) && parts.has("upgrade");
-    const meetsMaxmemory = chance(random, 20) && !isForUpgrade;
-    const source = new CallSource(random, {
-      hasShards: shards > 1,
-      hasLargeValues,
-      isForUpgrade,
-      meetsMaxmemory,
-    });
-    this.#features = new Features(this.#newRandom(), parts, {
-      hasShards: shards > 1,
-      seesAllKeys: source.seesAllKeys,
-    });
-    const modes = [{ "follower-mode": "standalone" }, { standalone: "yes" }, { standalone: "yes" }];
-    const settings = {
-      ...this.#swarm.settings,
-      ...this.#timeouts,
-      ...this.#features.settings,
-      ...pick(random, shards === 1 ? [...modes, { "follower-proxy": "yes" }] : modes),
-      "script-max-steps": "10000000",
-    };
-    const hasWitness = chance(random, 20);
-    this.#gatewayCount = pick(random, [0, 1, 2, 2]);
-    this.#usesNodes = this.#gatewayCount === 0 || chance(random, 60);
+    this.#plan = plan;
     this.#world = new GatewayWorld({
-      seed,
-      shards,
-      hasWitness,
-      settings,
-      traceLinesMax,
-      failed: this.#failed,
+      ...{ seed, hasWitness, traceLinesMax },
+      ...{ shards: shardCount, machines: plan.nodeCount, settings: nodeSettings, failed: this.#failed },
     });
     const { whole } = this.#world;
-    if (isForUpgrade) for (const machine of whole.machines) machine.featureLevel = featureLevel - 1;
-    whole.trace.line("", JSON.stringify({ shards, hasWitness, gateways: this.#gatewayCount, ...settings }));
+    const { invariants, network, time } = whole;
+    this.#sideWorkloads = new SideWorkloads(whole, this.#newRandom(), parts, plan);
+    whole.trace.line("", JSON.stringify({ shardCount, gatewayCount, parts: [...parts.used.keys()] }));
+    whole.trace.line("", JSON.stringify(nodeSettings));
     // The invariants' own tap knows no transactions, and the specification judges more.
-    const arrivals = (whole.network.clientTap = new Arrivals(whole.time, whole.network.clientTap));
-    this.#commitTimes = new CommitTimes(whole);
+    const arrivals = (network.clientTap = new Arrivals(time, network.clientTap));
+    const { connectionTimeoutMs, electionTimeoutMs, responseTimeoutMs } = swarm;
     const aftermathMs = 3 * responseTimeoutMs + 3 * electionTimeoutMs + connectionTimeoutMs;
+    const slots = new Set([...source.keys.map((key) => keySlot(key)), ...this.#sideWorkloads.slots]);
+    this.#commitTimes = new CommitTimes(whole);
     this.#causes = new Causes({ aftermathMs, catchUpMs: electionTimeoutMs / 2, isPatient });
-    this.#slots = [...new Set(source.keys.map((key) => keySlot(key)))];
+    this.#slots = [...slots].sort((one, other) => one - other);
     this.#mover = new MoveMaker(this.#world.shards, this.#newRandom(), this.#slots);
+    this.#ownership = new OwnershipWatch(invariants, this.#slots);
+    this.#transactions = new TransactionWatch(invariants);
+    if (shardCount > 1)
+      whole.observers.push(this.#ownership, this.#transactions, new DefinitionWatch(invariants));
     this.#audience = {
+      ...{ source, parts, arrivals },
       world: whole,
-      source,
-      parts,
-      arrivals,
-      stretch: pick(random, [1, 2, 3]),
-      halfClosing: pick(randomStream(seed, "half-closing"), [0, 0, 0, 0, 0, 3, 15]),
+      stretch: plan.stretch,
+      halfClosing: pick(random, [0, 0, 0, 0, 0, 3, 15]),
       clients: [],
       connections: [],
       openSignatures: new Set(),
-      targets: () => this.#targets(),
+      targets: (key) => this.#targets(key),
       hasLeader: (target) => this.#hasLeader(target),
-      login: this.#features.login,
+      hearsAllShards: (target) => shardCount === 1 || !plan.hasClusterClients || this.#isGateway(target),
+      hasAllShardChannels: (target) => shardCount === 1 || this.#isGateway(target),
+      features: plan.features,
       revocations: [],
       isPaused: false,
       quietTargets: new Set(),
@@ -137,14 +110,8 @@ class History {
     };
   }
 
-  run(): SeedResult {
-    let failure: string | null = null;
-    try {
-      if (this.#features.hasTier) withTinyPages(() => this.#runAndCheck());
-      else this.#runAndCheck();
-    } catch (error) {
-      failure = describeFailure(error);
-    }
+  async run(): Promise<SeedResult> {
+    const failure = await this.#runAndCheck().then(() => null, describeFailure);
     const { time, trace, invariants, machines } = this.#world.whole;
     const sent = this.#audience.connections.flatMap(({ operations }) => operations);
     const unknown = sent.filter(hasUnknownOutcome).length;
@@ -158,53 +125,90 @@ class History {
       elections: invariants.elections,
       snapshots: invariants.snapshots,
       workload: { sent: sent.length, acknowledged: sent.length - unknown, unknown, undecided: 0 },
-      faults: { ...this.#counts, ...this.#causes.accepted, migration: this.#mover.begun },
+      faults: {
+        ...{ ...this.#counts, ...this.#causes.accepted, migration: this.#mover.begun },
+        ...{ ...this.#transactions.counts, ...this.#sideWorkloads.counts },
+        ...crossings(invariants.committedStates.values(), this.#plan.boundary),
+      },
     };
   }
 
-  #runAndCheck(): void {
-    const pipelines = new Map();
-    let endMs = 0;
-    recordingPipelines(pipelines, () => {
-      this.#setUp();
-      endMs = this.#live();
-    });
-    this.#check(pipelines, endMs);
+  async #runAndCheck(): Promise<void> {
+    using _pages = this.#plan.features.hasTier ? useTinyPages() : null;
+    using pipelines = recordPipelines();
+    this.#setUp();
+    await this.#strike();
+    const endMs = this.#comeToRest();
+    const { connections, revocations } = this.#audience;
+    const writes = writesOf(executionsOf(this.#world.whole, this.#commitTimes, pipelines.steps), connections);
+    const [causes, keyspaces] = [this.#causes, this.#keyspaces];
+    this.#counts["writes"] = writes.length;
+    new Checker({ connections, writes, causes, revocations, keyspaces, endMs }).check();
+    this.#sideWorkloads.check(keyspaces.length > 1 ? this.#slots : null, this.#counts);
   }
 
   #setUp(): void {
-    const random = this.#random;
-    const { whole, shards } = this.#world.form();
+    const { boundary, features, gatewayCount, hasClusterClients, pathFault, source, swarm, timeouts } =
+      this.#plan;
+    const { whole, shards } = this.#world;
+    if (source.isForUpgrade) for (const machine of whole.machines) machine.featureLevel = featureLevel - 1;
+    if (pathFault === "new-addresses") numberMachines(this.#world);
     for (const [at, shard] of shards.entries()) {
-      const slots = this.#slots.filter((_, place) => place % shards.length === at);
-      if (at === 0 || slots.length === 0) continue;
-      this.#mover.move(shards[0], shard, slots);
-      whole.runUntil(
-        "the slots are spread",
-        () => this.#mover.isIdle && this.#mover.ownerOf(slots[0]) === shard,
-      );
+      if (boundary !== null) age(shard, boundary, at === 0 && shards.length > 1);
+      shard.formCluster();
     }
-    // All nodes know the owners and the levels of all shards then.
-    if (shards.length > 1) this.#world.migrate("last", shards.length - 1);
-    this.#features.setUp(this.#world);
-    for (let left = this.#gatewayCount; left > 0; left--)
-      this.#world.addGateway({ seeds: pick(random, shards).machines, settings: this.#timeouts });
-    const { lossEvery, pipeBytes } = (whole.network.character = this.#swarm.network);
+    if (shards.length > 1) this.#spreadSlots();
+    features.setUp(this.#world);
+    for (let left = gatewayCount; left > 0; left--)
+      this.#world.addGateway({
+        seeds: pick(this.#random, shards).machines,
+        settings: timeouts,
+        featureLevel: featureLevel + Number(chance(this.#random, 20)),
+      });
+    const { lossEvery, pipeBytes } = (whole.network.character = swarm.network);
     if (pipeBytes < slowPipeBytes || lossEvery > 0) this.#causes.begin("lossy", "", 0);
-    for (const machine of whole.machines) machine.diskSpeed = this.#swarm.diskSpeed;
+    if (shards.length > 1) this.#causes.begin("shards", "", 0);
+    if (hasClusterClients) this.#causes.begin("cluster mode", "", 0);
+    for (const machine of whole.machines) machine.diskSpeed = swarm.diskSpeed;
   }
 
-  #targets(): string[] {
-    const { gateways, whole } = this.#world;
-    const nodes = this.#usesNodes ? whole.machines.filter(({ isWitness }) => !isWitness) : [];
-    return [...gateways, ...nodes].map(({ name }) => name);
+  #spreadSlots(): void {
+    const { shards, whole } = this.#world;
+    const mover = this.#mover;
+    if (this.#plan.boundary === null) mover.unite();
+    else mover.uniteWithFirst();
+    for (const [at, target] of shards.entries())
+      for (const owner of shards.filter((shard) => shard !== target)) {
+        const slots = this.#slots.filter(
+          (slot, place) => place % shards.length === at && mover.ownerOf(slot) === owner,
+        );
+        if (slots.length === 0) continue;
+        mover.move(owner, target, slots);
+        whole.runUntil("the slots are spread", () => mover.isIdle && mover.ownerOf(slots[0]) === target);
+      }
+    // All nodes know the owners and the levels of all shards then.
+    for (const at of [0, shards.length - 1]) this.#world.migrate("last", at);
+  }
+
+  /** With a key: those that would not redirect its commands. */
+  #targets(key?: string): string[] {
+    const { gateways, shards, whole } = this.#world;
+    const owner = key === undefined || shards.length === 1 ? shards[0] : this.#mover.ownerOf(keySlot(key));
+    const nodes = key !== undefined && owner?.leader !== undefined ? [owner.leader] : whole.machines;
+    const usable = nodes.filter(({ hasLeft, isWitness }) => this.#plan.usesNodes && !hasLeft && !isWitness);
+    const names = [...gateways, ...usable].map(({ name }) => name);
+    return names.length === 0 && key !== undefined ? this.#targets() : names;
   }
 
   readonly #failed: GatewayWorldOptions["failed"] = (machine, error) => {
-    const supervisor = this.#supervisors.get(machine);
+    const supervisor = this.#supervisors.get(machine.name[0]);
     if (supervisor === undefined) throw error;
     supervisor.failed(machine, error);
   };
+
+  #isGateway(target: string): boolean {
+    return this.#world.gateways.some(({ name }) => name === target);
+  }
 
   #hasLeader(target: string): boolean {
     const { gateways, shards, whole } = this.#world;
@@ -216,32 +220,40 @@ class History {
     return machine.process?.node.member?.raft.leaderId === leader.process.node.nodeId;
   }
 
-  /** Returns when the last clients have left. */
-  #live(): number {
-    const { shards, whole } = this.#world;
-    const random = this.#random;
+  async #strike(): Promise<void> {
+    const [audience, plan, random] = [this.#audience, this.#plan, this.#random];
     const busyCount = 2 + random.below(4);
     const clients = Array.from(
       { length: busyCount + pick(random, [0, 15, 30, 30]) },
-      (_, at) => new Client(`client ${at + 1}`, this.#audience, this.#newRandom(), at >= busyCount),
-    ).filter(({ name }) => this.#audience.parts.has(name));
-    const { electionTimeoutMs } = this.#swarm;
-    const faults = new Faults(this.#seed, {
+      (_, at) => new Client(`client ${at + 1}`, audience, this.#newRandom(), at >= busyCount),
+    ).filter(({ name }) => audience.parts.has(name));
+    const faults = new Faults({
+      ...{ audience, plan },
       world: this.#world,
-      audience: this.#audience,
       causes: this.#causes,
       mover: this.#mover,
       slots: this.#slots,
+      hasArchive: this.#sideWorkloads.archive !== null,
       random: this.#newRandom(),
-      swarm: this.#swarm,
+      swarm: plan.swarm,
       supervisors: this.#supervisors,
       counts: this.#counts,
     });
-    this.#audience.clients.push(...clients);
+    this.#sideWorkloads.start();
+    audience.clients.push(...clients);
     for (const client of clients) client.start();
-    faults.strikeFor(this.#audience.stretch * electionTimeoutsOfFaults * electionTimeoutMs);
-    this.#audience.isStopped = true;
-    const isAtRest = () => whole.isAtRest && (shards.length === 1 || this.#mover.isIdle);
+    await faults.strikeFor(plan.stretch * electionTimeoutsOfFaults * plan.swarm.electionTimeoutMs);
+    audience.isStopped = true;
+    this.#sideWorkloads.stop();
+  }
+
+  /** Returns when the last clients have left. */
+  #comeToRest(): number {
+    const { shards, whole } = this.#world;
+    const { clients } = this.#audience;
+    const isAtRest = () =>
+      whole.isAtRest &&
+      (shards.length === 1 || (this.#mover.isIdle && DefinitionMaker.agree(this.#keyspaces)));
     // A pipeline may have several commands that block for a long time, so each has its own limit.
     const dueTimes = new Map();
     const stoppedMs = whole.time.nowMs;
@@ -262,17 +274,20 @@ class History {
           ["no reply after the faults", describeOperation(late), whole.describe()].join("\n  "),
         );
       if (nowMs > stoppedMs + 10 * restLimitMs) throw new Error("the writes do not end");
-      whole.run(3 * electionTimeoutMs);
+      whole.run(3 * this.#plan.swarm.electionTimeoutMs);
     }
     whole.runUntil("all servers are at rest", isAtRest, restLimitMs);
     const endMs = whole.time.nowMs;
     for (const client of clients) client.leave();
-    whole.runUntil(
-      "no server holds anything for a client",
-      () => this.#world.leftovers().length === 0 && isAtRest(),
-      restLimitMs,
-    );
+    while (this.#world.leftovers().length > 0 || !isAtRest()) {
+      if (whole.time.nowMs > endMs + restLimitMs)
+        throw new Error(
+          `after the clients have left, ${this.#world.leftovers().join(", ")}; ${whole.describe()}`,
+        );
+      whole.run(10);
+    }
     whole.invariants.checkAtRest();
+    if (shards.length > 1) this.#ownership.checkAtRest();
     return endMs;
   }
 
@@ -281,34 +296,13 @@ class History {
   }
 
   get #keyspaces() {
-    return [...this.#world.whole.invariants.committedStates.values()].map(({ keyspace }) => keyspace);
-  }
-
-  #check(pipelines, endMs: number): void {
-    const causes = this.#causes;
-    const { connections, revocations } = this.#audience;
-    const writes = writesOf(executionsOf(this.#world.whole, this.#commitTimes, pipelines), connections);
-    this.#counts["writes"] = writes.length;
-    new Checker({ connections, writes, causes, revocations, keyspaces: this.#keyspaces, endMs }).check();
+    const { shards, whole } = this.#world;
+    return [...whole.invariants.committedStates.values()]
+      .slice(0, shards.length)
+      .map(({ keyspace }) => keyspace);
   }
 
   #newRandom(): SeededRandom {
     return new SeededRandom(this.#random.uint32());
   }
-}
-
-/** With this `response-timeout`, links outlast every stall. */
-function withLastingLinks(swarm: Swarm): Swarm {
-  return { ...swarm, responseTimeoutMs: 1300, settings: { ...swarm.settings, "response-timeout": "1300" } };
-}
-
-/** The tiny windows of the swarm would make a large value take minutes. */
-function forLargeValues(swarm: Swarm): Swarm {
-  const settings = {
-    "snapshot-req-max-size": "64kb",
-    "log-max-file-size": "1mb",
-    "max-uncommitted-size": "256mb",
-  };
-  const network = { ...swarm.network, pipeBytes: 2 ** 20, lossEvery: 0 };
-  return { ...swarm, settings: { ...swarm.settings, ...settings }, network };
 }

@@ -2,7 +2,14 @@
 // come in the order of their writes. checker.ts judges their places among the replies.
 
 import type { Causes } from "./deviations.ts";
-import { type Connection, describeOperation, errorOf, type Operation } from "./operation.ts";
+import {
+  channelOf,
+  type Connection,
+  describeOperation,
+  errorOf,
+  isShardChannel,
+  type Operation,
+} from "./operation.ts";
 
 export interface Published {
   readonly channel: string;
@@ -33,7 +40,9 @@ export function checkMessages(connection: Connection, run: MessageRun): void {
   const { received, subscriptions } = follow(connection, run);
   for (const { channel, publisher, text } of published)
     for (const { from, publishers, to } of subscriptions) {
-      if (from.calls[0][1] !== channel || received.has(text) || !precedes(from, publisher)) continue;
+      const name = from.calls[0][1];
+      if (channelOf(name) !== channel || received.has(`${name} ${text}`) || !precedes(from, publisher))
+        continue;
       const later = publishers.find((each) => precedes(publisher, each));
       if (later !== undefined && !mayOvertake(later, publisher, run))
         fail("a message is missing before a later one", from, publisher, later);
@@ -53,27 +62,34 @@ function follow({ operations }: Connection, run: MessageRun) {
   let lastPlace = -1;
   for (const operation of operations) {
     const { calls, kind, reply } = operation;
-    const [channel, text] = kind === "message" ? calls[0] : calls[0].slice(1);
-    const open = subscriptions.find(({ from, to }) => from.calls[0][1] === channel && to === null);
+    const [name, text] = kind === "message" ? calls[0] : calls[0].slice(1);
+    const open = subscriptions.find(({ from, to }) => from.calls[0][1] === name && to === null);
     if (kind === "subscribe" && reply !== null && errorOf(operation) === null)
       subscriptions.push({ from: operation, to: null, publishers: [] });
     if (kind === "unsubscribe" && open !== undefined) open.to = operation;
     if (kind !== "message") continue;
     if (!places.has(text)) fail("a message was never published", operation);
-    if (received.has(text)) fail("a message comes twice", operation);
+    if (received.has(`${name} ${text}`)) fail("a message comes twice", operation);
     if (open === undefined) fail("a message comes without a subscription", operation);
-    const { publisher } = published[places.get(text)];
+    const { channel, publisher } = published[places.get(text)];
+    if (channel !== channelOf(name)) fail("a message comes on another channel", publisher, operation);
     if (
       precedes(publisher, open.from) &&
       !mayBeLate(publisher, run) &&
       !causes.explain("message", open.from, [open.from.sentMs, open.from.answeredMs])
     )
       fail("a message is older than the subscription", publisher, open.from, operation);
-    if (places.get(text) < lastPlace && !mayOvertake(published[lastPlace].publisher, publisher, run))
+    // A shard channel's messages stay on its shard, so they have no order with those of others.
+    const isOrdered = !run.hasShards || !isShardChannel(name);
+    if (
+      isOrdered &&
+      places.get(text) < lastPlace &&
+      !mayOvertake(published[lastPlace].publisher, publisher, run)
+    )
       fail("a message comes after a later one", publisher, published[lastPlace].publisher, operation);
-    received.add(text);
+    received.add(`${name} ${text}`);
     open.publishers.push(publisher);
-    lastPlace = Math.max(lastPlace, places.get(text));
+    if (isOrdered) lastPlace = Math.max(lastPlace, places.get(text));
   }
   return { received, subscriptions };
 }

@@ -17,7 +17,7 @@ export type OperationKind =
 
 export interface Operation {
   readonly kind: OperationKind;
-  /** One, unless it is a transaction. For a message: its channel and text. */
+  /** One, unless it is a transaction. For a message: the name of its subscription, and its text. */
   readonly calls: readonly Args[];
   readonly dbIndex: number;
   readonly connection: Connection;
@@ -45,12 +45,29 @@ export interface Connection {
   openCount: number;
   /** Null without CLIENT TRACKING. Each has its keys, or null for all, and the number of `operations` before it. */
   readonly invalidations: { readonly keys: Args | null; readonly replyCount: number }[] | null;
+  /** Each has its channel and its event. */
+  readonly notifications: Args[];
   /** Infinity while it is open. */
   endedMs: number;
   /** The client has ended it. */
   hasLeft: boolean;
   /** The client has ended only its input, and reads on. */
   hasEndedInput?: boolean;
+}
+
+export const allNotifications = "__keyspace@*";
+
+/** The name of a subscription tells its kind. Any other pattern than `allNotifications` matches one channel. */
+export function subscribingCommandOf(kind: "subscribe" | "unsubscribe", name: string): string {
+  return (isShardChannel(name) ? "s" : /[[*]/.test(name) ? "p" : "") + kind;
+}
+
+export function isShardChannel(name: string): boolean {
+  return name.startsWith("shard");
+}
+
+export function channelOf(name: string): string {
+  return name.replaceAll(/[[\]]/g, "");
 }
 
 /** A coordinator shortens longer arguments where it names the commands of a transaction. */
@@ -77,6 +94,10 @@ export function signatureOf(given: Args, dbIndex: number): string | null {
   const timeoutAt = command.waits?.(args) === true ? command.timeoutOf?.(args).at : -1;
   const texts = args.map((arg, at) => (at === timeoutAt ? "" : arg.slice(0, signedBytesMax).toLowerCase()));
   return JSON.stringify([command.group === "pubsub" ? 0 : dbIndex, ...texts]);
+}
+
+export function isOnData({ kind }: Operation): boolean {
+  return kind === "command" || kind === "transaction";
 }
 
 export function keysIn(args: Args): string[] {

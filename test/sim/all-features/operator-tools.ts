@@ -32,7 +32,7 @@ const inspections = [
 ];
 const inspectionsOfNodes = [...inspections, "RAFT.DEBUG TRACE 100", "RAFT.DEBUG TRACE"];
 /** The errors of a process that cannot serve now. */
-const unavailable = /^-(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN|NOCLUSTER|OOM|MISCONF) /;
+const unavailable = /^-(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN|NOCLUSTER|OOM|MISCONF|MOVED|ERR Two leaders) /;
 
 function* inspect(context: FaultContext): Steps {
   const { audience, random, world } = context;

@@ -14,29 +14,29 @@ export interface Reduced {
 const runsMax = 300;
 
 /** Each run that is kept fails in the same way as the first one. */
-export function reduce(run: (parts: Parts) => SeedResult): Reduced {
+export async function reduce(run: (parts: Parts) => Promise<SeedResult>): Promise<Reduced> {
   let omitted = new Set<string>();
   let parts = new Parts();
-  let result = run(parts);
+  let result = await run(parts);
   const partsAtFirst = parts.used.size;
   const problem = problemOf(result);
   let runsLeft = problem === null ? 0 : runsMax;
-  const failsWithout = (names: readonly string[]): boolean => {
+  const failsWithout = async (names: readonly string[]): Promise<boolean> => {
     const more = omitted.union(new Set(names));
     const tried = new Parts(more);
-    const triedResult = run(tried);
+    const triedResult = await run(tried);
     runsLeft--;
     if (problemOf(triedResult) !== problem) return false;
     [omitted, parts, result] = [more, tried, triedResult];
     return true;
   };
   const left = (ofOwners: boolean) => [...parts.used.keys()].filter((name) => isOwner(name) === ofOwners);
-  for (const name of left(true)) if (runsLeft > 0 && parts.used.has(name)) failsWithout([name]);
+  for (const name of left(true)) if (runsLeft > 0 && parts.used.has(name)) await failsWithout([name]);
   for (let size = Math.ceil(left(false).length / 2); size >= 1; size = Math.floor(size / 2))
     // The last parts go first, because they move no earlier ones.
     for (let end = left(false).length; end > 0 && runsLeft > 0; end -= size) {
       const names = left(false).slice(Math.max(0, end - size), end);
-      if (names.length > 0) failsWithout(names);
+      if (names.length > 0) await failsWithout(names);
     }
   return { result, parts: Array.from(parts.used.values(), (describe) => describe()), partsAtFirst };
 }

@@ -3,7 +3,7 @@
 import { chance, pick } from "../../differential/generator/values.ts";
 import type { Steps } from "../gateways/steps.ts";
 import { aWhile, beginCause, type FaultContext, recordFault } from "./fault-context.ts";
-import { limitMemory, revokeUser } from "./operator-changes.ts";
+import { changeDefinitions, changeVoters, limitMemory, revokeUser } from "./operator-changes.ts";
 
 export interface Family {
   readonly name: string;
@@ -18,14 +18,28 @@ const machineBytes = 512 * megabyte;
 const stallsMs = [300, 1000, 2200, 2200];
 
 export const repeatedFaults: readonly Family[] = [
-  { name: "migration", percent: 50, applies: ({ world }) => world.shards.length > 1, strike: migrate },
-  { name: "pins", percent: 20, applies: ({ world }) => world.shards.length > 1, strike: pinPrefix },
+  { name: "migration", percent: 50, applies: hasShards, strike: migrate },
+  {
+    name: "pins",
+    percent: 20,
+    applies: (context) => hasShards(context) && !context.plan.hasClusterClients,
+    strike: pin,
+  },
+  { name: "cut between shards", percent: 20, applies: hasShards, strike: cutBetweenShards },
+  { name: "definitions", percent: 20, applies: hasShards, strike: changeDefinitions },
+  {
+    name: "voters",
+    percent: 80,
+    applies: ({ plan }) => plan.nodeCount > 3 && !plan.isLasting,
+    strike: changeVoters,
+  },
   { name: "memory taken", percent: 30, applies: undoesOperations, strike: takeMemory },
   { name: "disk space taken", percent: 15, applies: undoesOperations, strike: takeDiskSpace },
   { name: "slow disks", percent: 15, strike: slowDisks },
   { name: "wrong clock", percent: 10, strike: setClock },
   { name: "leadership transfer", percent: 20, strike: transferLeadership },
-  { name: "stalled gateway", percent: 50, applies: ({ world }) => world.gateways.length > 0, strike: stall },
+  { name: "stalled gateway", percent: 50, applies: hasGateways, strike: stall },
+  { name: "paused gateway", percent: 20, applies: hasGateways, strike: pauseGateway },
   {
     name: "maxmemory",
     percent: 100,
@@ -35,10 +49,18 @@ export const repeatedFaults: readonly Family[] = [
   {
     name: "revocation",
     percent: 50,
-    applies: isRevocable,
+    applies: ({ plan }) => plan.features.login.length > 0,
     strike: revokeUser,
   },
 ];
+
+function hasShards({ world }: FaultContext): boolean {
+  return world.shards.length > 1;
+}
+
+function hasGateways({ world }: FaultContext): boolean {
+  return world.gateways.length > 0;
+}
 
 function* migrate(context: FaultContext): Steps {
   const { mover, random, slots, world } = context;
@@ -47,7 +69,8 @@ function* migrate(context: FaultContext): Steps {
   if (owner === undefined) return;
   const end = beginCause(context, "migration", [{ name: "" }]);
   const others = world.shards.filter((shard) => shard !== owner);
-  mover.move(owner, pick(random, others), [slot]);
+  if (chance(random, 30)) mover.act();
+  else mover.move(owner, pick(random, others), [slot]);
   do {
     yield 1 + random.below(200);
     mover.interfere();
@@ -55,18 +78,20 @@ function* migrate(context: FaultContext): Steps {
   end();
 }
 
-/** Pinning a prefix moves its keys to one shard, and unpinning it moves them back. */
-function* pinPrefix(context: FaultContext): Steps {
+/** Pinning a prefix moves its keys to one shard, and unpinning it moves them back. A database changes its pin only while it is empty. */
+function* pin(context: FaultContext): Steps {
   const { audience, mover, random, world } = context;
-  const prefix = pick(random, audience.source.keys).slice(0, 1);
+  const [kind, name] = chance(random, 30)
+    ? ["DB", "1"]
+    : ["PREFIX", pick(random, audience.source.keys).slice(0, 1)];
   const end = beginCause(context, "migration", [{ name: "" }]);
-  for (const subcommand of ["PINPREFIX", "UNPINPREFIX"]) {
+  for (const subcommand of [`PIN${kind}`, `UNPIN${kind}`]) {
     const { leader } = world.shards[0];
     if (leader === undefined) continue;
-    recordFault(context, subcommand.toLowerCase(), [leader], JSON.stringify(prefix));
+    recordFault(context, subcommand.toLowerCase(), [leader], JSON.stringify(name));
     const { process } = leader;
     const client = world.whole.connect(leader.name);
-    client.send(["CLUSTER", subcommand, prefix], () => client.close());
+    client.send(["CLUSTER", subcommand, name], () => client.close());
     yield () => client.isOver || leader.process !== process;
     yield aWhile(context);
   }
@@ -74,14 +99,44 @@ function* pinPrefix(context: FaultContext): Steps {
   end();
 }
 
+/** With some ways left, what is sent later may arrive earlier. */
+function* cutBetweenShards(context: FaultContext): Steps {
+  const { random, world } = context;
+  const one = pick(random, world.shards);
+  const other = pick(
+    random,
+    world.shards.filter((shard) => shard !== one),
+  );
+  const [isMutual, percent] = [chance(random, 50), pick(random, [50, 100])];
+  recordFault(context, "cut-between-shards", [one.machines[0], other.machines[0]]);
+  const end = beginCause(context, "server", one.machines);
+  const heals = one.machines.flatMap((from) =>
+    other.machines
+      .filter(() => chance(random, percent))
+      .map((to) => (isMutual ? world.cut(from, [to]) : world.whole.network.cut(from.name, to.name))),
+  );
+  yield aWhile(context);
+  for (const heal of heals) heal();
+  end();
+}
+
+function* pauseGateway(context: FaultContext): Steps {
+  const { causes, random, world } = context;
+  const gateway = pick(random, world.gateways);
+  const { time } = world.whole;
+  recordFault(context, "gateway-paused", [gateway]);
+  const loss = causes.begin("loss", gateway.name, time.nowMs);
+  const end = beginCause(context, "server", [gateway]);
+  gateway.freeze();
+  yield aWhile(context) / pick(random, [1, 4]);
+  gateway.resume();
+  end();
+  Object.assign(loss, { toMs: time.nowMs, hasContinued: true });
+}
+
 /** At the previous feature level, a limit leaves half of an operation. */
 function undoesOperations({ audience }: FaultContext): boolean {
   return !audience.source.isForUpgrade;
-}
-
-/** On several shards, a script whose calls are all denied still commits, and the checker would take that for a write. */
-function isRevocable({ audience, world }: FaultContext): boolean {
-  return audience.login.length > 0 && world.shards.length === 1;
 }
 
 /** Another program leaves so little that data, or also requests and replies, are refused. */

@@ -3,13 +3,15 @@
 
 import { hasUnknownOutcome } from "./deviations.ts";
 import type { Published } from "./messages.ts";
-import { type Connection, describeOperation, errorOf, type Operation } from "./operation.ts";
+import { type Connection, describeOperation, errorOf, isOnData, type Operation } from "./operation.ts";
 import type { Write } from "./write-order.ts";
 
 /** An `ACL DELUSER` of the clients' user. */
 export interface Revocation {
   readonly sentMs: number;
   readonly answeredMs: number;
+  /** When the user began to be created again. */
+  restoredMs: number;
 }
 
 export interface RevokingRun {
@@ -22,17 +24,23 @@ export interface RevokingRun {
 
 /** Throws at the first thing that a deleted user has got. */
 export function checkRevocations(connection: Connection, run: RevokingRun): void {
-  const { endedMs, name, operations } = connection;
+  const { endedMs, name, operations, target } = connection;
   const [login] = operations;
   if (login?.reply?.kind !== "simple") return;
+  // A node without a leader goes by the users that it has.
+  const isStale = ({ answeredMs, restoredMs }): boolean =>
+    answeredMs < login.sentMs && login.answeredMs < restoredMs;
+  if (target.startsWith("g") && run.revocations.some(isStale))
+    throw new Error(`a deleted user has logged in: ${describeOperation(login)}`);
   const revokedMs = run.revocations.find(({ sentMs }) => login.answeredMs < sentMs)?.answeredMs;
   if (revokedMs === undefined) return;
   const isLate = ({ sentMs }: Operation): boolean => sentMs > revokedMs;
   const isServed = (operation: Operation): boolean => {
     const { calls, kind } = operation;
     if (kind === "message") return isLate(run.published.find(({ text }) => text === calls[0][1]).publisher);
-    const isOnData = kind === "command" || kind === "transaction";
-    return isOnData && isLate(operation) && !hasUnknownOutcome(operation) && errorOf(operation) === null;
+    return (
+      isOnData(operation) && isLate(operation) && !hasUnknownOutcome(operation) && errorOf(operation) === null
+    );
   };
   const served =
     operations.find(isServed) ??

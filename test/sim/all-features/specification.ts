@@ -13,11 +13,14 @@ import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { isString, type Value } from "../../../src/values/value.ts";
 import { contentOf } from "../../support/value-content.ts";
-import { feedName } from "./features.ts";
+import { KeyWatch } from "../../../src/server/messaging/key-watch.ts";
+import { isForeignKey } from "./features.ts";
 import { type Args, commandOf, commands, type Operation } from "./operation.ts";
 import { textOf } from "../world/virtual-client.ts";
 
 const coreTypes = ["list", "set", "hash", "zset", "stream"];
+/** Those of `notify-keyspace-events KA`. */
+const eventClasses = new Set("Kg$lshzxetd");
 const caller = { ...nobody, mayRunLong: true };
 
 export type Watched = Parameters<typeof transactionArgs>[0];
@@ -26,6 +29,8 @@ export class Specification {
   readonly keyspace = new Keyspace(databaseCount);
   /** The messages of the last write, each as its channel and its text. */
   published: Args[] = [];
+  /** The same for its keyspace notifications. */
+  notified: Args[] = [];
   readonly #execution: Execution;
   readonly #reply = new ReplyBuffer();
   #index = 0;
@@ -33,11 +38,19 @@ export class Specification {
   constructor() {
     const published = (channel, text) => (this.published.push([channel, text]), 0);
     this.#execution = new Execution(this.keyspace, commands, { ...noEvents, published });
+    const ignore = (): void => undefined;
+    this.keyspace.observer = new KeyWatch({
+      tracking: { keyChanged: ignore, writeOf: ignore },
+      buffer: { isRead: false },
+      eventClasses: () => eventClasses,
+      publish: (channel, event) => this.notified.push([channel, event]),
+    });
   }
 
   /** The clocks of several shards differ, so this one may go back. */
   setClock(clockMs: number): void {
     this.published = [];
+    this.notified = [];
     this.keyspace.setClockBack(Math.min(clockMs, this.keyspace.clockMs));
     this.#execution.beginEntry(++this.#index, clockMs, 1);
   }
@@ -83,7 +96,7 @@ export class Specification {
     const isSame = isSameReply(operation, expected, reply);
     const after = isSame && keyspace.revision !== revision ? dataOf([keyspace]) : null;
     savepoint?.rollBack();
-    const publishes = expected.kind !== "nil" && operation.calls.some((args) => args.includes("PUBLISH"));
+    const publishes = expected.kind !== "nil" && operation.calls.some((args) => args.some(isPublish));
     // Within that savepoint, a limit has not stopped the whole operation. It does now, so nothing changes.
     if (reply.kind === "error" && errorsIn(expected).some((text) => reply.text.endsWith(text)) && !isSame)
       return isSameReply(operation, this.run(operation, watched), reply) ? null : textOf(expected);
@@ -115,10 +128,14 @@ function comparableOne(args: Args | undefined, reply: ReplyValue) {
   if (args === undefined || reply.kind === "error") return reply;
   if (args[0] === "EVAL") return comparableAll(callsOfScript(args), reply);
   // The specification has no subscribers.
-  if (args[0] === "PUBLISH") return reply.kind;
+  if (isPublish(args[0])) return reply.kind;
   const isUnordered = commandOf(args).tips?.includes("nondeterministic_output_order") === true;
   const items = reply.items ?? reply.entries;
   return isUnordered && items !== undefined ? items.map((item) => Bun.inspect(item)).toSorted() : reply;
+}
+
+function isPublish(word: string): boolean {
+  return word === "PUBLISH" || word === "SPUBLISH";
 }
 
 function errorsIn(reply: ReplyValue): string[] {
@@ -132,14 +149,14 @@ function callsOfScript(args: Args): Args[] {
   return calls;
 }
 
-/** The keys of all `keyspaces` that have not expired, without the streams of the feed. */
+/** The keys of all `keyspaces` that have not expired, without the foreign ones. */
 export function dataOf(keyspaces: readonly Keyspace[]): Map<string, unknown> {
   const data = new Map();
   for (const { databases } of keyspaces)
     for (const database of databases)
       for (const { key } of database.listing.storedEntries()) {
         const entry = database.peek(key, true);
-        if (entry === undefined || key.includes(feedName)) continue;
+        if (entry === undefined || isForeignKey(key)) continue;
         const name = `${JSON.stringify(key)} of database ${database.index}`;
         data.set(data.has(name) ? `a second ${name}` : name, [entry.expireAtMs, partsOf(entry.value)]);
       }

@@ -2,12 +2,14 @@
 
 import { hasUnknownOutcome, isDeviating } from "./deviations.ts";
 import type { Execution } from "./executions.ts";
+import { isForeignKey } from "./features.ts";
 import {
   type Args,
   commandOf,
   type Connection,
   describeOperation,
   errorOf,
+  keysIn,
   type Operation,
   signatureOf,
   signaturesOf,
@@ -44,7 +46,7 @@ export function writesOf(executions: readonly Execution[], connections: readonly
     if (kind !== "write")
       writes.push({ execution, clockMs: clockMsOf(), operation: null, attempt: null, isHeard: false });
     const sent = new Map<Operation, InnerCall>();
-    for (const call of kind === "write" ? calls : [])
+    for (const call of kind === "write" ? calls.filter(({ args }) => !isForeign(args)) : [])
       sent.set(
         bySignature.get(signatureOf(call.args, call.dbIndex))?.findLast(({ sentMs }) => sentMs < atMs),
         call,
@@ -83,6 +85,10 @@ export function writesOf(executions: readonly Execution[], connections: readonly
     write.isHeard = true;
   }
   return writes;
+}
+
+function isForeign(args: Args): boolean {
+  return commandOf(args) !== null && keysIn(args).some(isForeignKey);
 }
 
 /** An error in the log may be a refusal after which the operation was sent again. Only a script's own error can follow an effect. */

@@ -6,7 +6,6 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { randomStream } from "../random-stream.ts";
-import { changingPrefix } from "../shards/prefix-trial.ts";
 import { clustersOf, keysInSlot, restoredCut, restoredState, verifyAll } from "./restores.ts";
 import { VirtualStore } from "./virtual-store.ts";
 
@@ -157,7 +156,7 @@ export class ArchiveTrial {
     const isWhole =
       histories.every(({ catalog }) => catalog.gaps.length === 0) &&
       this.#store.settings["archive-retention"] !== "1";
-    if (isWhole && new Set(keys.map((line) => line.split(" ", 2).join())).size < keys.length)
+    if (isWhole && new Set(keys.map((line) => line.split(" ").slice(0, -2).join())).size < keys.length)
       throw new Error(`archive: a restore to ${target.atMs} has a key twice`);
     for (const [at, slot] of slots.entries()) {
       const states = [...ends].flatMap(([{ shardId, catalog }, { point, stop }]) =>
@@ -176,8 +175,7 @@ export class ArchiveTrial {
       const last = states.findLast((state) => state.epoch === epoch);
       const expected = last?.keys ?? "";
       const matches = (state) =>
-        state.keys === contents[at] ||
-        (state.hasPrepared && isFinished(state.keys, contents[at], isWhole ? keys : null));
+        state.keys === contents[at] || (state.hasPrepared && isFinished(state.keys, contents[at]));
       if (matches(last ?? { keys: "" }) || (!isWhole && states.some(matches))) continue;
       throw new Error(
         `archive: after a restore to ${target.atMs}, slot ${slot} has\n${contents[at]}\ninstead of\n${expected}`,
@@ -190,15 +188,11 @@ export class ArchiveTrial {
   }
 }
 
-/**
- * A restore finishes the transactions that have committed. Whether a slot differs only by what those here do: they create a feed's stream, or
- * give the keys of a prefix other slots. Such keys must still be among `allKeys`, if that is given.
- */
-function isFinished(before, after, allKeys) {
+/** A restore finishes the transactions that have committed. Whether a slot differs only by what those here do: they create a feed's stream. */
+function isFinished(before, after) {
   const [one, other] = [before, after].map((text) => new Set(text.split("\n").filter(Boolean)));
   const isNewStream = (line) => other.has(line) && /^0 \S*(feed|all) 0 \w+$/.test(line);
-  const isRepinned = (line) => line.startsWith(`0 ${changingPrefix}`) && allKeys?.includes(line) !== false;
-  return [...one.symmetricDifference(other)].every((line) => isNewStream(line) || isRepinned(line));
+  return [...one.symmetricDifference(other)].every(isNewStream);
 }
 
 /** Whether every shard has one unbroken chain from its first snapshot on, and `atMs` is within it. */

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { runUntilSeen } from "../histories.ts";
-import { runWitnessSeed } from "../history.ts";
+import { historyKinds } from "../history-kinds.ts";
 import { runReplacementSeed, runWitnessMachineSeed } from "../machines/machine-history.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import { commandsWithPlantedSet, PlantedFailure } from "../world/planted-command.ts";
@@ -28,7 +28,7 @@ function witnessWorld(options = {}) {
 
 long(
   test.each([
-    ["a leader that loses its disk", (seed) => runWitnessSeed(seed, { kinds: [] }), "witness-backlog-wipe"],
+    ["a leader that loses its disk", historyKinds.witnesses.run, "witness-backlog-wipe"],
     ["a restored disk", runWitnessMachineSeed, "restored-disk"],
     ["a partitioned voter that is replaced", runReplacementSeed, "replace-partitioned"],
   ]),

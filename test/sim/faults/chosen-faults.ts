@@ -6,6 +6,7 @@ import { FaultBudget } from "./fault-budget.ts";
 import { FaultContext, type FaultSetting } from "./fault-context.ts";
 import { FaultInjector } from "./fault-injector.ts";
 import type { FaultKind } from "./fault-kinds.ts";
+import type { WitnessBacklog } from "./witness-backlog.ts";
 import type { Counts } from "../histories.ts";
 import { Operator } from "../operator.ts";
 import { Supervisor } from "../world/supervisor.ts";
@@ -31,6 +32,7 @@ export class ChosenFaults {
   readonly #random: SeededRandom;
   readonly #operator: Operator;
   readonly #budget: FaultBudget;
+  readonly #context: FaultContext;
   readonly #injector: FaultInjector;
 
   /** Kinds that cost a node its data need a world whose `failed` takes note of it. */
@@ -54,9 +56,8 @@ export class ChosenFaults {
     this.supervisor = supervisor;
     this.#operator = operator;
     this.#budget = budget;
-    this.#injector = new FaultInjector(
-      new FaultContext({ world, swarm, random, operator, supervisor, budget }),
-    );
+    this.#context = new FaultContext({ world, swarm, random, operator, supervisor, budget });
+    this.#injector = new FaultInjector(this.#context);
   }
 
   /** How often each kind has struck. */
@@ -65,12 +66,13 @@ export class ChosenFaults {
   }
 
   /** For `forMs`, a fault after each pause of up to `pauseMsMax`. */
-  run(forMs: number, pauseMsMax: number): void {
+  run(forMs: number, pauseMsMax: number, backlog: WitnessBacklog | null = null): void {
     const { time } = this.#world;
     const untilMs = time.nowMs + forMs;
     let nextMs = time.nowMs + 1 + this.#random.below(pauseMsMax);
-    while (time.nowMs < untilMs) {
+    while (time.nowMs < untilMs || backlog?.isBusy === true) {
       this.supervisor.look();
+      backlog?.strike(this.#context);
       if (time.nowMs >= nextMs) {
         this.#injector.strike();
         nextMs = time.nowMs + 1 + this.#random.below(pauseMsMax);
@@ -90,7 +92,7 @@ export class ChosenFaults {
     const isWell = (machine: VirtualMachine): boolean => {
       const status = machine.process?.node.raftStatus();
       const follows = status?.state === "up" && status.leaderId === world.leader?.process?.node.nodeId;
-      return follows && !this.#budget.isDamaged(machine);
+      return machine.hasLeft || (follows && !this.#budget.isDamaged(machine));
     };
     this.supervisor.hurry();
     const hasRecovered = (): boolean => {

@@ -4,7 +4,7 @@ import type { FaultContext } from "./fault-context.ts";
 import type { MembershipFaultKind, Strike } from "./fault-kinds.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 
-const machinesMax = 10;
+export const machinesMax = 10;
 const membersMax = 7;
 /** Fewer voters are not left by removals. */
 const votersMin = 2;

@@ -5,7 +5,6 @@
 
 import type { SeededRandom } from "../../../src/base/random.ts";
 import { awaitedNodes } from "../../../src/node/membership/copies.ts";
-import { randomStream } from "../random-stream.ts";
 import { type Procedure, runProcedure } from "../procedure.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { wipeDisk } from "./disk-faults.ts";
@@ -32,8 +31,8 @@ export class WitnessBacklog {
   readonly #random: SeededRandom;
   #isBusy = false;
 
-  constructor(seed: number) {
-    this.#random = randomStream(seed, "witness-backlog");
+  constructor(random: SeededRandom) {
+    this.#random = random;
   }
 
   /** The faults should not end yet. */

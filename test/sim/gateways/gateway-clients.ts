@@ -16,21 +16,17 @@ const errorsOfTheLoad = /^(NOSCRIPT|NOGROUP|BUSYGROUP) /;
 export class GatewayClients implements LastingConnections {
   readonly #world: GatewayWorld;
   readonly #random: Random;
-  readonly #login: readonly string[] | null;
   readonly #clients: VirtualClient[] = [];
 
-  /** `login` is the first command of each connection. */
-  constructor(world: GatewayWorld, random: Random, login: readonly string[] | null) {
+  constructor(world: GatewayWorld, random: Random) {
     this.#world = world;
     this.#random = random;
-    this.#login = login;
   }
 
   /** To any gateway by default. */
   connect(target = this.#anyGateway()): VirtualClient {
     const client = this.#world.whole.connect(target);
     this.#clients.push(client);
-    if (this.#login !== null) sendChecked(client, this.#login);
     return client;
   }
 

@@ -52,10 +52,6 @@ export class MessageTrial {
     ];
   }
 
-  get counts(): Record<string, number> {
-    return { message: this.#acknowledged };
-  }
-
   /** Lets time pass until all subscriptions are confirmed. */
   start(): void {
     const { world, clients, random } = this.#options;
@@ -84,21 +80,6 @@ export class MessageTrial {
     return this.#subscribers.every(
       ({ subscriber, topic }) => subscriber.messages.length >= topic.sent.length,
     );
-  }
-
-  /** Publishes on each topic. The result tells whether all subscribers have these messages, and as many as were sent before. */
-  mark(): () => boolean {
-    const client = this.#options.clients.connect();
-    // Its own number, because messages of different connections have no order.
-    const publisher = publishers + this.#sent;
-    for (const topic of this.#topics) this.#send(client, publisher, topic);
-    const counts = new Map(this.#topics.map((topic) => [topic, topic.sent.length]));
-    return () =>
-      client.openCount === 0 &&
-      this.#subscribers.every(
-        ({ subscriber, topic }) =>
-          subscriber.client.isOver || subscriber.messages.length >= counts.get(topic)!,
-      );
   }
 
   check(): void {

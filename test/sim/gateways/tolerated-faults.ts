@@ -8,6 +8,7 @@ import type { Random } from "../../../src/base/random.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 import type { GatewayWorld } from "./gateway-world.ts";
+import { replaceLeader } from "./voter-changes.ts";
 import { runSteps, type Steps } from "./steps.ts";
 
 export interface ToleratedFaultsOptions {
@@ -15,16 +16,13 @@ export interface ToleratedFaultsOptions {
   readonly shard: VirtualWorld;
   readonly random: Random;
   readonly electionTimeoutMs: number;
-  /** As `MessageTrial.mark`. */
-  readonly markMessages: () => () => boolean;
-  /** Those to draw from; by default all with one step. */
-  readonly kinds?: readonly Kind[];
+  readonly kinds: readonly Kind[];
   /** Faults by kind, to which these are added. */
   readonly counts: Record<string, number>;
   /** Runs before each fault. */
   readonly prepare?: () => Steps;
   /** Is called when a fault begins, and its result when the shard has caught up. `isLost`: the server's clients lose it. */
-  readonly struck?: (host: string, isLost: boolean) => () => void;
+  readonly struck: (host: string, isLost: boolean) => () => void;
 }
 
 const lossFaults = ["kill", "power-cut", "terminate", "freeze"] as const;
@@ -33,7 +31,7 @@ const linkFaults = ["cut-gateway", "cut-gateway-from-two", "break-link", "tear-l
 const kinds = [...serverFaults, "kill", ...linkFaults, "snapshot"] as const;
 
 /** These have two steps. */
-export const successiveFaults = ["depose", "mute-and-kill"] as const;
+export const successiveFaults = ["depose", "replace", "mute-and-kill"] as const;
 export const toleratedKinds = [...kinds, ...successiveFaults, "stall-link"] as const;
 
 type Kind = (typeof toleratedKinds)[number];
@@ -66,18 +64,18 @@ export class ToleratedFaults {
       if (!this.#isStriking) break;
       yield* this.#options.prepare?.() ?? [];
       const victim = (random.below(3) > 0 ? shard.leader : undefined) ?? this.#pick(shard.machines);
-      const kind = this.#pick(this.#options.kinds ?? kinds);
+      const kind = this.#pick(this.#options.kinds);
       // The gateway then depends on the third server.
       const isCombined = serverFaults.some((each) => each === kind) && random.below(4) === 0 && hasGateways;
       const heal = isCombined ? this.#cutGateway([this.#pick(this.#peersOf(victim))]) : null;
       if (isCombined) yield random.below(electionTimeoutMs);
       this.#record(kind, victim);
-      const ended = struck?.(victim.name, [...lossFaults, ...successiveFaults].includes(kind));
+      const ended = struck(victim.name, [...lossFaults, "depose", "mute-and-kill"].includes(kind));
       yield* this.#strike(kind, victim);
       heal?.();
       yield* this.#catchUp();
       if (this.#memories().some((memory, at) => memory !== memories[at])) yield* this.#letGatewaysCatchUp();
-      ended?.();
+      ended();
     }
     this.isOver = true;
   }
@@ -87,7 +85,7 @@ export class ToleratedFaults {
     const { network, machines } = world.whole;
     const forMs = 1 + random.below(this.#pick([1, 3, 3]) * electionTimeoutMs);
     const peers = this.#peersOf(victim);
-    const others = this.#options.struck === undefined ? world.gateways : [...world.gateways, ...machines];
+    const others = [...world.gateways, ...machines];
     const link = new Set([victim.name, this.#pick(others.filter((other) => other !== victim)).name]);
     switch (kind) {
       case "kill":
@@ -108,6 +106,8 @@ export class ToleratedFaults {
         victim.process!.standStill(3 * electionTimeoutMs + forMs);
         return yield* lasting(4 * electionTimeoutMs + 2 * forMs, heal);
       }
+      case "replace":
+        return yield* replaceLeader(this.#options);
       case "mute-and-kill": {
         // The gateways would otherwise hear the victim through its peers.
         const heals = [victim, ...peers].flatMap((from) =>
@@ -169,8 +169,6 @@ export class ToleratedFaults {
 
   #snapshot({ name }: VirtualMachine): void {
     const client = this.#options.shard.connect(name);
-    // Refused on a cluster without that user, where no login is needed.
-    client.send(["AUTH", "admin", "p"], () => undefined);
     client.send(["BGSAVE"], () => client.close());
   }
 
@@ -197,13 +195,13 @@ export class ToleratedFaults {
     ]);
   }
 
-  /** A gateway asks each member that it hears for the outcomes of its lost writes, so that is over when later messages have arrived. */
+  /** A gateway asks each member that it hears for the outcomes of its lost writes, which takes a while. */
   *#letGatewaysCatchUp(): Steps {
-    const { markMessages, shard, world } = this.#options;
+    const { electionTimeoutMs, shard, world } = this.#options;
     const { clusterId } = shard.machines[0]!.process!.node;
     for (const { serving } of world.gateways)
       yield () => serving.gateway.links.watches.get(clusterId)!.hearsAllMembers;
-    yield markMessages();
+    yield 3 * electionTimeoutMs;
   }
 
   #record(kind: Kind, { name }: VirtualMachine): void {

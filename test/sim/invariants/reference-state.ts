@@ -63,6 +63,12 @@ export class ReferenceState {
     this.machine.restore(load());
   }
 
+  /** Gives a new machine the state before the first entry. */
+  begun<Machine extends StateMachine>(machine: Machine): Machine {
+    if (this.#loadFirst !== null) machine.restore(this.#loadFirst());
+    return machine;
+  }
+
   /** All entries of `log` up to `committedIndex` are committed. */
   advance(log: Log, committedIndex: LogIndex): void {
     try {
@@ -128,8 +134,7 @@ export class ReferenceState {
 
   /** Applies the committed log once more, up to `toIndex`, and calls `visit` after each entry. */
   replay(visit: (machine: StateMachine) => void, toIndex: LogIndex = this.machine.appliedIndex): void {
-    const machine = new StateMachine(this.#commands);
-    if (this.#loadFirst !== null) machine.restore(this.#loadFirst());
+    const machine = this.begun(new StateMachine(this.#commands));
     while (machine.appliedIndex < toIndex) {
       this.#applyNext(machine);
       visit(machine);
@@ -164,8 +169,7 @@ export class ReferenceState {
   #replayWithout(skip: Skip): void {
     for (const index of this.#digests.keys()) if (index >= skip.index) this.#digests.delete(index);
     this.#skips.push(skip);
-    this.machine = new StateMachine(this.#commands);
-    if (this.#loadFirst !== null) this.machine.restore(this.#loadFirst());
+    this.machine = this.begun(new StateMachine(this.#commands));
     while (this.machine.appliedIndex + 1 < skip.skipIndex) {
       this.#applyNext(this.machine);
       this.#digestIfDue();

@@ -1,4 +1,4 @@
-// A history with lasting faults (liveness-history.ts) in a cluster that a script has started, with spares and perhaps a witness. Before the
+// A history with lasting faults (lasting-faults.ts) in a cluster that a script has started, with spares and perhaps a witness. Before the
 // faults, its machines are rebooted, stopped, wiped, restored and replaced (member-events.ts).
 
 import type { SeededRandom } from "../../../src/base/random.ts";
@@ -42,7 +42,8 @@ async function live(check: ProgressCheck, random: SeededRandom, { hasWitness, vo
   }
   const events = new MemberEvents(shard, random, counts, voterCount);
   events.run();
-  check.addGateways();
+  for (let left = 1 + random.below(2); left > 0; left--) world.addGateway({ settings: timeouts });
+  check.writeLargeValues();
   const isStaggered = voterCount === 3 && random.below(2) === 0;
   const faults = new LastingFaults(world, events.voters, { random, counts, hasDataCore: isStaggered });
   const [first, second] = random.below(2) === 0 ? faults.core : faults.core.toReversed();

@@ -36,6 +36,7 @@ export class Probes {
   readonly exchanges: Exchange[] = [];
   readonly #world: VirtualWorld;
   readonly #options: ProbeOptions;
+  readonly #clients: VirtualClient[] = [];
   #isStopped = false;
   #runningCount = 0;
 
@@ -65,6 +66,15 @@ export class Probes {
     this.#isStopped = true;
   }
 
+  close(): void {
+    for (const client of this.#clients) client.close();
+  }
+
+  #connect(): VirtualClient {
+    this.#clients.push(this.#world.connect(this.target));
+    return this.#clients.at(-1)!;
+  }
+
   #run(steps: Steps): void {
     this.#runningCount++;
     const counted = function* (ended: () => void): Steps {
@@ -78,7 +88,7 @@ export class Probes {
   }
 
   *#count(key: string): Steps {
-    const client = this.#world.connect(this.target);
+    const client = this.#connect();
     for (let [low, high] = [0, 0]; !this.#isStopped && !client.isOver; yield this.#pauseMs) {
       const step = this.#options.random.below(2);
       const text = yield* this.#ask(client, step === 1 ? ["INCR", key] : ["GET", key]);
@@ -92,7 +102,7 @@ export class Probes {
   }
 
   *#pop(key: string, wait: () => number | (() => boolean)): Steps {
-    const [worker, pusher] = [this.#world.connect(this.target), this.#world.connect(this.target)];
+    const [worker, pusher] = [this.#connect(), this.#connect()];
     for (let number = 1; !this.#isStopped && !worker.isOver; number++) {
       const pop = this.#send(worker, ["BLPOP", key, "0"]);
       pop.sentMs = Infinity;
@@ -108,7 +118,7 @@ export class Probes {
 
   *#transfer(key: string, isWrite: boolean): Steps {
     const { largeValue } = this.#options;
-    const client = this.#world.connect(this.target);
+    const client = this.#connect();
     for (yield 4 * this.#pauseMs; !this.#isStopped && !client.isOver; yield 2000 + 4 * this.#pauseMs) {
       const text = yield* this.#ask(client, isWrite ? ["SET", key, largeValue] : ["GET", key]);
       if (!isFailure(text) && text !== (isWrite ? "OK" : "large"))

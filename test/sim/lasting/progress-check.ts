@@ -69,14 +69,9 @@ export class ProgressCheck {
     this.#large = { largeReaders: isOne ? 1 : 10, largeWriters: random.below(3) === 0 ? 1 : 0 };
   }
 
-  /** Also writes the large values. */
-  addGateways(): void {
-    const { whole, shards } = this.world;
-    for (let left = 1 + this.#random.below(2); left > 0; left--)
-      this.world.addGateway({
-        seeds: shards[this.#random.below(shards.length)]!.machines,
-        settings: timeouts,
-      });
+  /** Needs a gateway. */
+  writeLargeValues(): void {
+    const { whole } = this.world;
     whole.network.character = { ...usualNetwork, pipeBytes };
     for (const tag of this.tags) whole.expectCall("g1", ["SET", `{${tag}}large`, this.#largeValue], /^OK$/);
   }

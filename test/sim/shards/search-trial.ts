@@ -1,14 +1,12 @@
-// A search index in a part of the sharded histories. Clients add and delete documents in slots that migrate, and query all of them. A query
+// A search index in a part of the histories. Clients add and delete documents in slots that migrate, and query all of them. A query
 // must return each document once that existed throughout it, with its content, and none that did not exist at any time during it. A second
 // index is created and dropped all the time, so that the shards have to agree on definitions. Queries take many slices, and the nodes save
 // their indexes after a few changes.
 
 import { assert } from "../../../src/base/assert.ts";
-import { randomStream } from "../random-stream.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { TrialClients } from "./trial-clients.ts";
 
-const searchEvery = 5;
 const documentsMax = 90;
 const schema = ["ON", "HASH", "PREFIX", "1", "doc:", "SCHEMA", "n", "NUMERIC"];
 const query = ["FT.SEARCH", "documents", "@n:[0 +inf]", "LIMIT", "0", "1000"];
@@ -22,11 +20,6 @@ export class SearchTrial {
   /** By key: how its HSET and its DEL have ended. Each is "unsent", "unknown", "refused" or "answered". */
   #documents = new Map();
   #queryCount = 0;
-
-  /** Null for the seeds without an index. */
-  static of(seed, world, tags) {
-    return seed % searchEvery === 2 ? new SearchTrial(randomStream(seed, "search-trial"), world, tags) : null;
-  }
 
   constructor(random, world, tags) {
     this.#world = world;

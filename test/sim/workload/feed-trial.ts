@@ -21,7 +21,7 @@ const feedEvery = 5;
 const writesMax = 200;
 const clientCount = 3;
 /** The slots of these tags migrate in sharded histories, and the first stream with them. */
-const tags = ["a", "b", "c", "d", "e"] as const;
+export const tags = ["a", "b", "c", "d", "e"] as const;
 const feedName = "{a}feed";
 
 const appendToAll = "for _, key in ipairs(KEYS) do redis.call('append', key, ARGV[1]) end return 1";
@@ -44,13 +44,11 @@ export class FeedTrial {
   #entryCount = 0;
 
   /** Null for the seeds without a feed. */
-  static of(seed: number, world: VirtualWorld, spansShards = false): FeedTrial | null {
-    return seed % feedEvery === 3
-      ? new FeedTrial(randomStream(seed, "feed-trial"), world, spansShards)
-      : null;
+  static of(seed: number, world: VirtualWorld): FeedTrial | null {
+    return seed % feedEvery === 3 ? new FeedTrial(randomStream(seed, "feed-trial"), world, false) : null;
   }
 
-  private constructor(random: SeededRandom, world: VirtualWorld, spansShards: boolean) {
+  constructor(random: SeededRandom, world: VirtualWorld, spansShards: boolean) {
     this.#world = world;
     this.#random = random;
     this.#spansShards = spansShards;

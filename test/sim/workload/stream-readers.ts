@@ -31,14 +31,14 @@ export class StreamReaders {
   readonly #bytes = new Map<string, Map<number, number>>();
   #isOver = false;
 
-  private constructor(seed: number, world: VirtualWorld) {
+  constructor(random: SeededRandom, world: VirtualWorld) {
     this.#world = world;
-    this.#random = randomStream(seed, "stream-readers");
+    this.#random = random;
   }
 
   /** Null for a seed without readers. */
   static of(seed: number, world: VirtualWorld): StreamReaders | null {
-    return seed % everySeeds === 1 ? new StreamReaders(seed, world) : null;
+    return seed % everySeeds === 1 ? new StreamReaders(randomStream(seed, "stream-readers"), world) : null;
   }
 
   start(): void {

@@ -74,9 +74,10 @@ export class AppliedChanges implements MessageSource {
       buffer: this.shardChanges.keys,
       tracking,
       eventClasses: config.watch("notify-keyspace-events"),
-      publish: (channel, message, isLogged) => {
+      revision: () => options.cluster.keyspace?.revision ?? 0,
+      publish: (channel, message, isLogged, hasChanged) => {
         this.publish(channel, message, isLogged ? "event" : "local-event");
-        this.shardChanges.notified(channel, message, isLogged);
+        this.shardChanges.notified(channel, message, isLogged && hasChanged);
       },
       eventsMissed: () => {
         if (config.get("notify-keyspace-events").size === 0) return;

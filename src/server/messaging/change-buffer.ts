@@ -62,9 +62,9 @@ export class ChangeBuffer {
     return this.#lease !== null;
   }
 
-  /** `isLogged` is false for what only this node has seen, and which has not moved the revision. */
-  add(texts: readonly string[], isLogged = true, origin: PassedFrom | null = null): void {
-    this.#changes.push({ revision: this.#options.revision() + (isLogged ? 0 : 0.5), texts, origin });
+  /** `hasRevision` is false for an event that has not moved the revision. It counts as later than all changes of that revision. */
+  add(texts: readonly string[], hasRevision = true, origin: PassedFrom | null = null): void {
+    this.#changes.push({ revision: this.#options.revision() + (hasRevision ? 0 : 0.5), texts, origin });
     this.#sizeBytes += bytesOf(texts);
     if (this.#sizeBytes > sizeBytesMax) {
       const dropped = this.#changes.splice(0, Math.ceil(this.#changes.length / 2));

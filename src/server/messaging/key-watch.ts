@@ -20,8 +20,10 @@ export interface KeyWatchOptions {
   readonly nodeId: () => number;
   /** notify-keyspace-events */
   readonly eventClasses: () => ReadonlySet<string>;
-  /** `isLogged`: every node of the shard publishes the same. */
-  readonly publish: (channel: string, message: string, isLogged: boolean) => void;
+  /** The keyspace's. */
+  readonly revision: () => number;
+  /** `isLogged`: every node of the shard publishes the same. `hasChanged`: the running command has moved the revision. */
+  readonly publish: (channel: string, message: string, isLogged: boolean, hasChanged: boolean) => void;
   /** Notifications that were due have not been published. */
   readonly eventsMissed: () => void;
   /** For the tracking clients of other shards. */
@@ -35,6 +37,7 @@ export class KeyWatch implements KeyspaceObserver, DetailObserver {
   #command: ChangingCommand | null = null;
   #write: OwnWrite | null = null;
   #origin: PassedFrom | null = null;
+  #revisionBefore = 0;
   /** The running command has flushed a database. */
   #isFlushRecorded = false;
   #isFlushed = false;
@@ -75,7 +78,8 @@ export class KeyWatch implements KeyspaceObserver, DetailObserver {
     if (this.#fields !== null) this.#fields.length = 0;
     this.#overwrite = "none";
     if (reply === null) return;
-    const { nodeId, tracking } = this.#options;
+    const { nodeId, revision, tracking } = this.#options;
+    this.#revisionBefore = revision();
     const origin = sender?.origin ?? null;
     // The object of a request's origin is reused.
     this.#origin = origin === null ? null : { node: origin.node, requestId: origin.requestId };
@@ -105,9 +109,10 @@ export class KeyWatch implements KeyspaceObserver, DetailObserver {
       this.#notify(eventClass, name, dbIndex, key);
       if (eventClass !== "h" || this.#fields === null) return;
       const fields = expiredField === null ? this.#fields.splice(0) : [expiredField];
-      const { eventClasses, publish } = this.#options;
-      publishSubkeyEvent({ dbIndex, key, event: name, fields }, eventClasses(), (channel, message) =>
-        publish(channel, message, true),
+      publishSubkeyEvent(
+        { dbIndex, key, event: name, fields },
+        this.#options.eventClasses(),
+        (channel, message) => this.#publish(channel, message, true),
       );
     });
   }
@@ -152,10 +157,14 @@ export class KeyWatch implements KeyspaceObserver, DetailObserver {
   }
 
   #notify(eventClass: string, event: string, dbIndex: number, key: string): void {
-    const { eventClasses, publish } = this.#options;
-    const classes = eventClasses();
+    const classes = this.#options.eventClasses();
     if (!classes.has(eventClass)) return;
-    if (classes.has("K")) publish(`__keyspace@${dbIndex}__:${key}`, event, eventClass !== "m");
-    if (classes.has("E")) publish(`__keyevent@${dbIndex}__:${event}`, key, eventClass !== "m");
+    if (classes.has("K")) this.#publish(`__keyspace@${dbIndex}__:${key}`, event, eventClass !== "m");
+    if (classes.has("E")) this.#publish(`__keyevent@${dbIndex}__:${event}`, key, eventClass !== "m");
+  }
+
+  #publish(channel: string, message: string, isLogged: boolean): void {
+    const { publish, revision } = this.#options;
+    publish(channel, message, isLogged, revision() > this.#revisionBefore);
   }
 }

@@ -102,10 +102,10 @@ export class ShardChanges implements ChangesPort {
   }
 
   /** Records a keyspace notification; also without a reader, since one may come from a node of this shard that has died. */
-  notified(channel: string, message: string, isLogged: boolean): void {
+  notified(channel: string, message: string, hasRevision: boolean): void {
     const { cluster } = this.#options;
     if (this.#events.isRead || (cluster.shards !== null && this.#followerMode() === "standalone"))
-      this.#events.add([channel, message], isLogged);
+      this.#events.add([channel, message], hasRevision);
   }
 
   /** This node has not applied some entries, and so lacks their notifications. */

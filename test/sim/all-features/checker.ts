@@ -178,8 +178,8 @@ export class Checker {
     if (publisher === undefined) this.#fail(cursor, "nothing that took effect has published this message");
     const place = this.#places.get(publisher);
     if (this.#state === place || this.#state === place + 1) return true;
-    const deviation = this.#state < place ? "early message" : "late message";
-    if (this.#run.causes.explain(deviation, message, [publisher.sentMs, message.answeredMs])) return true;
+    if (this.#run.causes.explain("message out of place", message, [publisher.sentMs, message.answeredMs]))
+      return true;
     if (this.#state < place) return false;
     return this.#fail(
       cursor,

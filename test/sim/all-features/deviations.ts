@@ -63,8 +63,8 @@ export const deviations = {
   "lost element": "no element, although its blocked pop has taken one",
   message: "a message from before its `SUBSCRIBE`, or not the last ones before its `UNSUBSCRIBE`",
   "overtaken message": "a message after a later one, or after a later change of subscriptions",
-  "early message": "a message before the reply to a command that was executed earlier",
-  "late message": "a message after the reply to a command that was executed later",
+  "message out of place": "a message before or after its place among the replies",
+  "missed message": "no message, although it has subscribed",
 } as const;
 
 export type Deviation = keyof typeof deviations | "early timeout";
@@ -198,15 +198,16 @@ export const acceptedDeviations: readonly Row[] = [
     holds: ({ had }) => had("server"),
   },
   {
-    deviation: "early message",
+    deviation: "message out of place",
     cause:
-      "The client is not connected to the leader of the only shard, so its messages and replies take different ways.",
-    holds: ({ connection, had }) => !had("leading", connection.target) || had("server"),
+      "The client is connected to a follower, there are several shards, or a node or a link has failed. Messages and replies take different ways then.",
+    holds: ({ connection, had, isOnGateway }) =>
+      !(isOnGateway || had("leading", connection.target)) || had("shards") || had("server"),
   },
   {
-    deviation: "late message",
-    cause: "There are several shards, whose writes have no common order, or a node or a link has failed.",
-    holds: ({ had }) => had("shards") || had("server"),
+    deviation: "missed message",
+    cause: "The client's node has lost its disk, and has not joined again.",
+    holds: ({ connection, had }) => had("no cluster", connection.target),
   },
   {
     deviation: "lost element",

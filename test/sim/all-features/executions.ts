@@ -142,6 +142,16 @@ export class LogReplay extends StateMachine {
   }
 
   replay(entries, commitTimes: ReadonlyMap<number, number>): Execution[] {
+    // A command such as LTRIM is announced even if it changes nothing.
+    const announced = (): void => void this.#published.push("");
+    const ignore = (): void => undefined;
+    this.keyspace.observer = {
+      keyChanged: ignore,
+      keyNoticed: announced,
+      databaseChanged: ignore,
+      commandBegins: ignore,
+      keyMissed: ignore,
+    };
     for (const [index, { body, membership, stampMs, term }] of entries) {
       this.#atMs = commitTimes.get(index);
       const expires = this.keyspace.nextDeadlineMs <= stampMs;

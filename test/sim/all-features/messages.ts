@@ -43,6 +43,7 @@ export function checkMessages(connection: Connection, run: MessageRun): void {
       const name = from.calls[0][1];
       if (channelOf(name) !== channel || received.has(`${name} ${text}`) || !precedes(from, publisher))
         continue;
+      if (causes.explain("missed message", from, [publisher.sentMs, publisher.answeredMs])) continue;
       const later = publishers.find((each) => precedes(publisher, each));
       if (later !== undefined && !mayOvertake(later, publisher, run))
         fail("a message is missing before a later one", from, publisher, later);

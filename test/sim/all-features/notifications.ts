@@ -1,6 +1,7 @@
 // A subscriber of all keyspace notifications gets those of the specification: each once, in order for each key, and none that is missing
 // after its subscription was confirmed.
 
+import type { Causes } from "./deviations.ts";
 import { isForeignKey } from "./features.ts";
 import { allNotifications, type Connection, errorOf } from "./operation.ts";
 
@@ -16,6 +17,7 @@ export interface NotifyingRun {
   readonly notified: readonly Notified[];
   /** The notifications of a key's former and new shard have no order. */
   readonly hasMigrations: boolean;
+  readonly causes: Causes;
   readonly endMs: number;
 }
 
@@ -30,7 +32,10 @@ export function checkNotifications(connection: Connection, run: NotifyingRun): v
   for (const channel of new Set([...expected.keys(), ...received.keys()])) {
     if (isForeignKey(channel.slice(channel.indexOf(":") + 1))) continue;
     const all = expected.get(channel) ?? [];
-    const due = all.filter(({ causedMs }) => causedMs > dueFromMs);
+    const due = all.filter(
+      ({ causedMs }) =>
+        causedMs > dueFromMs && !run.causes.explain("missed message", connection, [causedMs, causedMs]),
+    );
     // The specification deletes the keys that a shard has evicted.
     const got = received.get(channel)?.map(([, event]) => (event === "evicted" ? "del" : event)) ?? [];
     const lists = [due.map(({ event }) => event), got, all.map(({ event }) => event)];

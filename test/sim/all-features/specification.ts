@@ -41,7 +41,8 @@ export class Specification {
     const ignore = (): void => undefined;
     this.keyspace.observer = new KeyWatch({
       tracking: { keyChanged: ignore, writeOf: ignore },
-      buffer: { isRead: false },
+      buffer: { isRead: false, interrupt: ignore },
+      revision: () => 0,
       eventClasses: () => eventClasses,
       publish: (channel, event) => this.notified.push([channel, event]),
     });

@@ -225,6 +225,8 @@ class ProxiedClient implements Requester, Recipient {
   #unloggedCount = 0;
   /** Its newest request, if that was deferred. */
   #pop: Request | null = null;
+  /** Its newest request that has blocked. */
+  #blocked: Request | null = null;
   #closed = false;
 
   constructor(options: ProxyTargetOptions, session: TargetSession, clientId: number) {
@@ -345,6 +347,7 @@ class ProxiedClient implements Requester, Recipient {
 
   /** Tells the follower what it needs to answer the blocked client itself if this node is lost. */
   waits(request: Request, waiterId: number): void {
+    this.#blocked = request;
     if (!request.isDeferred) this.#keep(request, null);
     const args = this.#options.argsOfWaiter(waiterId);
     this.#reportWait(request, { waiterId: request.isDeferred ? deferredId : waiterId, args });
@@ -359,8 +362,11 @@ class ProxiedClient implements Requester, Recipient {
     const isRead = !request.isWrite && request.command.waits?.(request.args) !== true;
     if (isRead && !this.#refusing && this.isOutputFull) return this.#postpone(request);
     this.#refusing = true;
-    // A node of another shard cannot see the remaining timeout in its own log.
-    if (this.#isOfOtherShard && request.command.waits?.(request.args) === true) {
+    // A node of another shard cannot see the remaining timeout in its own log. It takes a read with such a report for one that has blocked.
+    const mayHaveBlocked = request.isWrite
+      ? request.command.waits?.(request.args) === true
+      : request === this.#blocked;
+    if (this.#isOfOtherShard && mayHaveBlocked) {
       this.#reportWait(request, { waiterId: -1, args: request.args });
       if (request.origin !== null) this.#options.keepDropped?.(request.origin, request.args);
     }

@@ -225,9 +225,11 @@ export class Checker {
   }
 
   #requeue({ args, dbIndex }: InnerCall): void {
+    const isNamed = ({ calls: [[name]] }: Operation): boolean =>
+      args.some((arg) => arg.toLowerCase() === name.toLowerCase());
     const at = this.#taken.findLastIndex(
       ({ operation, reply }) =>
-        operation.dbIndex === dbIndex && textOf(reply.items?.[0] ?? reply) === args[2],
+        operation.dbIndex === dbIndex && textOf(reply.items?.[0] ?? reply) === args[2] && isNamed(operation),
     );
     if (at < 0) throw new Error(`${args.join(" ")} puts back what no client has missed`);
     this.#taken.splice(at, 1);

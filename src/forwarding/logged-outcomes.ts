@@ -151,8 +151,13 @@ export class LoggedOutcomes {
 
   /** A snapshot has replaced entries that this node never applied, so the log no longer tells the outcomes of open writes. */
   restored(): void {
-    for (const client of this.#clients.byRequester.values())
+    for (const client of [...this.#clients.byRequester.values()]) {
       for (const outstanding of client.outstanding) outstanding.term = 0;
+      // The leader's reply was kept until this node would apply the command.
+      const [oldest] = client.outstanding;
+      if (oldest?.request.command.isAwaitedHere === true && oldest.reply !== null)
+        this.#clients.answerOldest(client, oldest.reply);
+    }
     this.applied();
   }
 

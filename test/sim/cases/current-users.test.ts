@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { guaranteesLevel, redis8Level } from "../../../src/base/version.ts";
+import { featureLevel, guaranteesLevel, redis8Level } from "../../../src/base/version.ts";
 import { errors } from "../../../src/resp/errors.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
@@ -239,4 +239,23 @@ test("other shards have a change of users when it is acknowledged, and what a no
   expect(second.ask("GET k")).toEqual([`-MOVED ${keySlot("k")} 203.0.113.1:6379`]);
   for (const machine of two.machines) machine.cutPower();
   expect(second.ask("ACL SETUSER v")[0]).toStartWith("-TIMEOUT The users were changed");
+});
+
+test("a follower that gets a forwarded change of a user in a snapshot passes the reply on", () => {
+  const world = worldOf(featureLevel, { "proxy-response-timeout": "60000", "log-max-file-size": "64kb" });
+  const [admin, talk] = [new Talk(world, leader), new Talk(world, follower, "PING")];
+  const { disk } = world.machine(follower);
+  const fill = (): void => {
+    for (let at = 0; at < 20; at++) admin.ask(`SET k${at} ${"v".repeat(20_000)}`);
+  };
+  disk.capacityBytes = disk.usedBytes;
+  fill();
+  talk.send("ACL DELUSER u");
+  world.run(100);
+  fill();
+  expect(admin.ask("SAVE")).toEqual(["OK"]);
+  disk.capacityBytes = Infinity;
+  const startMs = world.time.nowMs;
+  expect(talk.ask()).toEqual(["1"]);
+  expect(world.time.nowMs - startMs).toBeLessThan(5000);
 });

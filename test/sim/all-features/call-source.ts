@@ -43,7 +43,7 @@ const timeoutSetsMs = [
 const sampledCallCount = 300;
 const takingValues = new Set(["rpush", "lpush", "zadd", "xadd", "set", "hset", "sadd"]);
 /** Large requests and replies are counted, held and passed on in other ways than small ones. */
-const largeSizesBytes = [5000, 20_000, 40_000, 70_000, 300_000];
+const largeSizesBytes = [5000, 20_000, 40_000, 70_000, 300_000, 1_100_000];
 const largeBytesMax = 1_500_000;
 
 /** Runs the calls in ARGV, each after its length. The last argument only makes the script's call unique. */

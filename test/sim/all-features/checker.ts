@@ -10,7 +10,7 @@
 import { featureLevel } from "../../../src/base/version.ts";
 import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { textOf } from "../world/virtual-client.ts";
-import { type Causes, hasUnknownOutcome, isDeviating } from "./deviations.ts";
+import { type Causes, hasUnknownOutcome, isDeviating, isUnblocked } from "./deviations.ts";
 import type { Execution } from "./executions.ts";
 import { checkInvalidations } from "./invalidations.ts";
 import { checkMessages, type Published } from "./messages.ts";
@@ -151,12 +151,13 @@ export class Checker {
     }
     if (kind === "subscribe" || kind === "unsubscribe")
       return textOf(reply).startsWith(`[${operation.calls[0].join(", ")}, `);
-    if (isWait(operation)) return hasWaitedForCopies(operation);
+    const endsEarly = () => this.#run.causes.explain("early timeout", operation, [sentMs, answeredMs]);
+    if (isWait(operation)) return hasWaitedForCopies(operation, endsEarly);
     if (kind === "watch" || kind === "local") return reply.kind !== "error";
+    if (isUnblocked(operation, this.#run.causes)) return true;
     const timeoutMs = timeoutMsOf(operation);
     const isEarly = reply.kind === "nil" && answeredMs - sentMs < (timeoutMs ?? 0) - timeoutSlackMs;
-    if (isEarly && !this.#run.causes.explain("early timeout", operation, [sentMs, answeredMs]))
-      this.#fail(cursor, "a blocked command has timed out too early");
+    if (isEarly && !endsEarly()) this.#fail(cursor, "a blocked command has timed out too early");
     const isAborted = kind === "transaction" && reply.kind === "nil";
     if (
       isAborted &&
@@ -320,14 +321,13 @@ function isWait({ calls }: Operation): boolean {
 }
 
 /** A shard has at most six copies besides its leader's. */
-function hasWaitedForCopies({
-  answeredMs,
-  calls: [[, wanted, timeoutMs]],
-  reply,
-  sentMs,
-}: Operation): boolean {
+function hasWaitedForCopies(
+  { answeredMs, calls: [[, wanted, timeoutMs]], reply, sentMs }: Operation,
+  endsEarly: () => boolean,
+): boolean {
   const count = Number(textOf(reply));
-  return count <= 6 && (count >= Number(wanted) || answeredMs - sentMs >= Number(timeoutMs) - timeoutSlackMs);
+  const hasWaited = answeredMs - sentMs >= Number(timeoutMs) - timeoutSlackMs;
+  return count <= 6 && (count >= Number(wanted) || hasWaited || endsEarly());
 }
 
 function describeWrite({ execution: { atMs, calls, kind }, operation }: Write): string {

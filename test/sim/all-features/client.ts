@@ -222,8 +222,11 @@ export class Client {
     const protocol = this.#actions.includes("subscribe") ? 3 : pick(this.#random, [2, 3]);
     const name = `${this.name}.${connections.length}`;
     const invalidations = protocol === 3 && chance(this.#random, 40) ? [] : null;
+    this.#socket = world.connect(target);
+    const { host } = this.#socket;
     this.#connection = {
       name,
+      host,
       target,
       protocol,
       operations: [],
@@ -234,8 +237,6 @@ export class Client {
       hasLeft: false,
     };
     connections.push(this.#connection);
-    this.#socket = world.connect(target);
-    const { host } = this.#socket;
     // A kernel resets a closed connection when more bytes arrive.
     this.#socket.onLateBytes = () => world.network.abandon(host, false);
     this.#process = this.#processOf(target);

@@ -2,26 +2,27 @@
 // A new row weakens the product, so it needs a reason why no server could do better.
 
 import { isEndless } from "./call-source.ts";
-import { type Connection, errorOf, type Operation, signaturesOf } from "./operation.ts";
+import { type Connection, errorOf, type Operation, signaturesOf, timeoutMsOf } from "./operation.ts";
 
 /**
- *   leading     the node leads the only shard
- *   shards      there are several shards
+ *   leading       the node leads the only shard
+ *   shards        there are several shards
  *   cluster mode  the nodes treat their clients as those of Redis Cluster
- *   lossy       the network loses packets, or is slow
- *   server      a node is faulty, or its links are
- *   loss        the process has died or hangs
- *   memory      the process, or a node, is short of memory
- *   disk        a node is short of disk space
- *   restart     all nodes of a shard restart, without waiting for gateways to catch up
- *   migration   a slot or a prefix is changing its owner
- *   old level   the cluster runs at the previous feature level
- *   clock       the wall clock of a node jumps
- *   maxmemory   `maxmemory` is set, and no key may be evicted
- *   eviction    `maxmemory` is set with a policy that evicts
- *   no cluster  the node has lost its disk, and has not joined again
- *   revocation  the clients' user is deleted
- *   pause       CLIENT PAUSE is in force on the process
+ *   lossy         the network loses packets, or is slow
+ *   server        a node is faulty, or its links are
+ *   loss          the process has died or hangs
+ *   memory        the process, or a node, is short of memory
+ *   disk          a node is short of disk space
+ *   restart       all nodes of a shard restart, without waiting for gateways to catch up
+ *   migration     a slot or a prefix is changing its owner
+ *   old level     the cluster runs at the previous feature level
+ *   clock         the wall clock of a node jumps
+ *   maxmemory     `maxmemory` is set, and no key may be evicted
+ *   eviction      `maxmemory` is set with a policy that evicts
+ *   no cluster    the node has lost its disk, and has not joined again
+ *   revocation    the clients' user is deleted
+ *   pause         CLIENT PAUSE is in force on the process
+ *   unblock, kill an operator sends CLIENT UNBLOCK or CLIENT KILL for the connection
  */
 export type CauseKind =
   | "leading"
@@ -40,11 +41,13 @@ export type CauseKind =
   | "eviction"
   | "no cluster"
   | "revocation"
-  | "pause";
+  | "pause"
+  | "unblock"
+  | "kill";
 
 export interface Cause {
   readonly kind: CauseKind;
-  /** The process, if it concerns one. */
+  /** The process or connection, if it concerns one. */
   readonly host: string;
   readonly fromMs: number;
   /** Infinity while it lasts. */
@@ -81,6 +84,8 @@ interface Scene {
   readonly isLossUnnoticed: boolean;
   /** Whether the operation has taken as long as a process waits to catch up with the leader. */
   readonly hasWaited: boolean;
+  /** Since the connection has logged in. */
+  readonly wasUserDeleted: boolean;
 }
 
 interface Row {
@@ -96,6 +101,7 @@ const notLoggedIn = /^(EXECABORT .*)?(NOPERM|NOAUTH|WRONGPASS) /;
 const noCluster = /^(EXECABORT .*)?NOCLUSTER /;
 const redirection = /^(EXECABORT .*)?(MOVED|ASK|CROSSSLOT) /;
 const givenUpRead = /^ERR Two leaders were lost/;
+const unblocked = /^UNBLOCKED /;
 const stoppedScript = /^(EXECABORT .*)?ERR (Script stopped after \d+ steps|This script was stopped at)/;
 
 export const acceptedDeviations: readonly Row[] = [
@@ -222,6 +228,21 @@ export const acceptedDeviations: readonly Row[] = [
 const asInRedis: readonly Row[] = [
   { deviation: "early timeout", cause: "A clock jumps ahead, or is fast.", holds: ({ had }) => had("clock") },
   {
+    deviation: "early timeout",
+    cause: "CLIENT UNBLOCK.",
+    holds: ({ connection, had }) => had("unblock", connection.name),
+  },
+  {
+    deviation: "error",
+    cause: "CLIENT UNBLOCK with ERROR.",
+    holds: ({ connection, error, had }) => unblocked.test(error) && had("unblock", connection.name),
+  },
+  {
+    deviation: "closed connection",
+    cause: "CLIENT KILL.",
+    holds: ({ connection, had }) => had("kill", connection.name),
+  },
+  {
     deviation: "error",
     cause: "As in Redis Cluster, the node does not serve the slot, or not now.",
     holds: ({ error, had, isOnGateway }) =>
@@ -246,8 +267,8 @@ const asInRedis: readonly Row[] = [
   },
   {
     deviation: "closed connection",
-    cause: "The client's user is deleted.",
-    holds: ({ had }) => had("revocation"),
+    cause: "The client's user is deleted, which a process that is cut off learns late.",
+    holds: ({ wasUserDeleted }) => wasUserDeleted,
   },
   {
     deviation: "closed connection",
@@ -260,15 +281,30 @@ const asInRedis: readonly Row[] = [
 export function isDeviating(error: string | null): boolean {
   return (
     error !== null &&
-    [outOfMemory, outOfSpace, outage, stoppedScript, givenUpRead, notLoggedIn, noCluster, redirection].some(
-      (pattern) => pattern.test(error),
-    )
+    [
+      outOfMemory,
+      outOfSpace,
+      outage,
+      stoppedScript,
+      givenUpRead,
+      notLoggedIn,
+      noCluster,
+      redirection,
+      unblocked,
+    ].some((pattern) => pattern.test(error))
   );
 }
 
 /** Such a write may take effect at any later time. */
 export function hasUnknownOutcome(operation: Operation): boolean {
   return operation.reply === null || errorOf(operation)?.startsWith("TIMEOUT") === true;
+}
+
+/** CLIENT UNBLOCK also ends a command that is still on its way, so its nil says nothing about the data. */
+export function isUnblocked(operation: Operation, causes: Causes): boolean {
+  const { answeredMs, connection, reply, sentMs } = operation;
+  const mayBe = reply?.kind === "nil" && timeoutMsOf(operation) !== null;
+  return mayBe && causes.had("unblock", [sentMs, answeredMs], connection.name);
 }
 
 export interface CauseTimes {
@@ -325,7 +361,10 @@ export class Causes {
         connection.endedMs + aftermathMs,
         ...losses.map((cause) => cause.fromMs + (cause.noticeMs ?? aftermathMs)),
       );
-    const isSpared = !connection.hasLeft && losses.length === 0;
+    const untilEnd = [connection.operations[0]?.sentMs ?? fromMs, connection.endedMs];
+    const wasUserDeleted = this.had("revocation", untilEnd);
+    const isClosedByOperator = wasUserDeleted || this.had("kill", untilEnd, connection.name);
+    const isSpared = !connection.hasLeft && losses.length === 0 && !isClosedByOperator;
     const scene: Scene = {
       operation,
       connection,
@@ -334,6 +373,7 @@ export class Causes {
       had: (kind, host) => this.had(kind, [fromMs, toMs], host),
       isPatient: this.#times.isPatient,
       isLossUnnoticed: fromMs <= noticedMs && !(connection.hasEndedInput === true && isSpared),
+      wasUserDeleted,
       hasWaited: toMs - fromMs >= this.#times.catchUpMs,
     };
     const row = [...acceptedDeviations, ...asInRedis].find(

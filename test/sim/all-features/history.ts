@@ -69,7 +69,7 @@ class History {
     this.#random = random;
     this.#plan = plan;
     this.#world = new GatewayWorld({
-      ...{ seed, hasWitness, traceLinesMax },
+      ...{ seed, hasWitness, traceLinesMax, areSiblings: plan.areSiblings },
       ...{ shards: shardCount, machines: plan.nodeCount, settings: nodeSettings, failed: this.#failed },
     });
     const { whole } = this.#world;
@@ -175,7 +175,8 @@ class History {
   #spreadSlots(): void {
     const { shards, whole } = this.#world;
     const mover = this.#mover;
-    if (this.#plan.boundary === null) mover.unite();
+    if (this.#plan.areSiblings) mover.awaitSiblings();
+    else if (this.#plan.boundary === null) mover.unite();
     else mover.uniteWithFirst();
     for (const [at, target] of shards.entries())
       for (const owner of shards.filter((shard) => shard !== target)) {

@@ -36,7 +36,8 @@ export interface Operation {
 
 export interface Connection {
   readonly name: string;
-  /** The node or gateway. */
+  /** The client's machine, and the node or gateway. */
+  readonly host: string;
   readonly target: string;
   readonly protocol: 2 | 3;
   /** In the order of their replies, and then those without one. */

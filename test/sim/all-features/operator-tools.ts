@@ -1,46 +1,61 @@
-// Commands that change no data, and so must change no reply of the clients: those that inspect a process, CLIENT PAUSE, and WAIT. They
-// arrive at any stage of any fault, and each must be answered.
+// Commands that change no data: those that inspect a process, CLIENT PAUSE, UNBLOCK and KILL, and WAIT. They arrive at any stage of any
+// fault, and each must be answered.
 
-import { pick } from "../../differential/generator/values.ts";
+import { chance, pick } from "../../differential/generator/values.ts";
 import type { Steps } from "../gateways/steps.ts";
-import { textOf } from "../world/virtual-client.ts";
+import { textOf, type VirtualClient } from "../world/virtual-client.ts";
+import { conversations, conversationsWithNodes } from "./conversations.ts";
+import { isDeviating } from "./deviations.ts";
 import { aWhile, beginCause, type FaultContext, recordFault } from "./fault-context.ts";
-import type { Args } from "./operation.ts";
 import type { Family } from "./repeated-faults.ts";
 
 export const operatorTools: readonly Family[] = [
-  { name: "inspection", percent: 25, strike: inspect },
+  { name: "inspection", percent: 30, strike: inspect },
   { name: "client pause", percent: 15, strike: pauseClients },
   { name: "waits for copies", percent: 20, strike: waitForCopies },
+  { name: "interrupted clients", percent: 20, strike: interruptClient },
 ];
 
-const inspections = [
-  "INFO everything",
-  "CLIENT LIST",
-  "CONFIG GET *",
-  "CONFIG RESETSTAT",
-  "CONFIG SET slowlog-log-slower-than 0",
-  "SLOWLOG GET",
-  "ACL LOG",
-  "ACL LIST",
-  "PUBSUB CHANNELS",
-  "PUBSUB NUMSUB news",
-  "ROLE",
-  "DBSIZE",
-  "RANDOMKEY",
-  "SCAN 0 COUNT 1000",
-];
-const inspectionsOfNodes = [...inspections, "RAFT.DEBUG TRACE 100", "RAFT.DEBUG TRACE"];
-/** The errors of a process that cannot serve now. */
-const unavailable = /^-(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN|NOCLUSTER|OOM|MISCONF|MOVED|ERR Two leaders) /;
+const monitorLine = /^\d+\.\d{6} \[/;
 
 function* inspect(context: FaultContext): Steps {
   const { audience, random, world } = context;
   const target = pick(random, audience.targets());
-  const lines = world.gateways.some(({ name }) => name === target) ? inspections : inspectionsOfNodes;
-  const calls = Array.from({ length: 8 }, () => pick(random, lines).split(" "));
+  const isGateway = world.gateways.some(({ name }) => name === target);
+  const all = isGateway ? conversations : [...conversations, ...conversationsWithNodes];
+  const key = pick(random, audience.source.keys);
   recordFault(context, "inspection", [{ name: target }]);
-  yield* send(context, target, calls);
+  const tool = new Tool(context, target);
+  for (let left = 5; left > 0; left--) {
+    const lines = pick(random, all);
+    yield* tool.send(lines, key);
+    if (lines[0].startsWith("MONITOR")) yield aWhile(context);
+    yield* tool.send(["RESET -> ^RESET$"]);
+  }
+  if (chance(random, 30)) tool.socket.sendBytes(Buffer.from(pick(random, ["*1\r\n$x\r\n", "POST /\r\n"])));
+  yield 20;
+  tool.socket.close();
+}
+
+/** CLIENT UNBLOCK or CLIENT KILL, for a client that waits for a reply. */
+function* interruptClient(context: FaultContext): Steps {
+  const { audience, random } = context;
+  const waiting = audience.connections.filter(
+    ({ endedMs, openCount }) => endedMs === Infinity && openCount > 0,
+  );
+  if (waiting.length === 0) return;
+  const { host, name, target } = pick(random, waiting);
+  const tool = new Tool(context, target);
+  const [list = ""] = yield* tool.send(["CLIENT LIST -> ^id="]);
+  const id = new RegExp(`^id=(\\d+) addr=${host}:`, "m").exec(list)?.[1];
+  if (id !== undefined) {
+    const line = pick(random, [`UNBLOCK ${id}`, `UNBLOCK ${id} ERROR`, `KILL ID ${id}`]);
+    recordFault(context, "client-interrupted", [{ name: target }], `(${name}, ${line})`);
+    const end = beginCause(context, line.startsWith("KILL") ? "kill" : "unblock", [{ name }]);
+    yield* tool.send([`CLIENT ${line} -> ^[01]$`]);
+    end();
+  }
+  tool.socket.close();
 }
 
 function* pauseClients(context: FaultContext): Steps {
@@ -50,9 +65,11 @@ function* pauseClients(context: FaultContext): Steps {
   const mode = pick(random, ["WRITE", "WRITE", "ALL"]);
   recordFault(context, "client-pause", [{ name: target }], `(${forMs} ms, ${mode})`);
   const end = beginCause(context, "pause", [{ name: target }]);
-  yield* send(context, target, [["CLIENT", "PAUSE", String(forMs), mode]]);
+  const tool = new Tool(context, target);
+  yield* tool.send([`CLIENT PAUSE ${forMs} ${mode} -> ^OK$`]);
   yield random.below(2 * forMs);
-  yield* send(context, target, [["CLIENT", "UNPAUSE"]]);
+  yield* tool.send(["CLIENT UNPAUSE -> ^OK$"]);
+  tool.socket.close();
   end();
 }
 
@@ -64,16 +81,39 @@ function* waitForCopies({ audience, random }: FaultContext): Steps {
   }
 }
 
-/** Waits for the replies, or for the end of the connection or process. */
-function* send({ world: { whole } }: FaultContext, target: string, calls: readonly Args[]): Steps {
-  const processOf = () => whole.machines.find(({ name }) => name === target)?.process;
-  const process = processOf();
-  const client = whole.connect(target);
-  for (const args of calls)
-    client.send(args, (reply) => {
-      if (reply?.kind === "error" && !unavailable.test(textOf(reply)))
-        throw new Error(`${args.join(" ")} has got ${textOf(reply)} from ${target}`);
-    });
-  yield () => client.openCount === 0 || processOf() !== process;
-  client.close();
+/** An operator's connection to a node or gateway. */
+class Tool {
+  readonly socket: VirtualClient;
+  readonly #isOver: () => boolean;
+
+  constructor({ world: { whole } }: FaultContext, target: string) {
+    const processOf = () => whole.machines.find(({ name }) => name === target)?.process;
+    const process = processOf();
+    this.socket = whole.connect(target);
+    this.#isOver = () => this.socket.isOver || processOf() !== process;
+  }
+
+  /** Takes lines as in conversations.ts. Returns the replies that come before the connection or the process ends. */
+  *send(lines: readonly string[], key = "") {
+    const parts = lines.map((line) => line.split(" -> "));
+    const answered = parts.filter((each) => each.length > 1);
+    const replies: string[] = [];
+    this.socket.listener = (reply) => {
+      const text = reply === null ? "" : textOf(reply);
+      if (reply === null || this.#isOver() || reply.kind === "push" || monitorLine.test(text)) return;
+      const [request, pattern] = answered[replies.length] ?? ["nothing", "^-ERR Protocol error"];
+      // An error that comes from the state of the cluster may change the later replies, too.
+      const isExcused = [...replies, text].some((each) => isDeviating(each.slice(1)));
+      if (!isExcused && !new RegExp(pattern).test(text))
+        throw new Error(`${request} has got ${text} from ${this.socket.target}`);
+      replies.push(text);
+    };
+    for (const [request] of parts)
+      this.socket.send(
+        request.split(" ").map((word) => (word === "KEY" ? key : word)),
+        null,
+      );
+    yield () => replies.length === answered.length || this.#isOver();
+    return replies;
+  }
 }

@@ -64,16 +64,20 @@ export function drawPlan(random: SeededRandom, parts: Parts, { gatewayCounts, sh
     ...pick(random, hasClusterClients ? clusterModes : standaloneModes),
     ...(hasWitness && !isLasting && { "witness-log-size": pick(random, ["64kb", "1gb"]) }),
     ...(pathFault === "new-addresses" && { "protected-mode": "no" }),
+    ...(draw("cluster password", 15) && { "cluster-user": "node", "cluster-password": "of-nodes" }),
     "script-max-steps": "10000000",
   };
   const hasMoreNodes = !hasShards && draw("more nodes", 20);
+  /** As in aged-cluster.ts. */
+  const boundary = isForUpgrade || isLasting ? null : boundaryOf(random.below(1000));
   return {
     ...{ shardCount, gatewayCount, hasWitness, hasClusterClients, isLasting, pathFault, isPatient },
     ...{ features, source, swarm, timeouts, nodeSettings },
     nodeCount: !hasMoreNodes ? 3 : isLasting ? 5 : pick(random, [4, 5]),
     usesNodes: gatewayCount === 0 || draw("clients of nodes", 60),
-    /** As in aged-cluster.ts. */
-    boundary: isForUpgrade || isLasting ? null : boundaryOf(random.below(1000)),
+    boundary,
+    /** The shards find each other and share the slots by themselves, as with `--processes`. */
+    areSiblings: hasShards && !isLasting && boundary === null && draw("siblings", 25),
     stretch: draw("slow clients", 65) ? pick(random, [2, 3]) : 1,
   };
 }

@@ -1,7 +1,7 @@
 // Once the deletion of a user is acknowledged, a connection that had logged in before gets no newer data or messages, none of its later
 // writes takes effect, and it is closed.
 
-import { hasUnknownOutcome } from "./deviations.ts";
+import { type Causes, hasUnknownOutcome, isUnblocked } from "./deviations.ts";
 import type { Published } from "./messages.ts";
 import { type Connection, describeOperation, errorOf, isOnData, type Operation } from "./operation.ts";
 import type { Write } from "./write-order.ts";
@@ -19,6 +19,7 @@ export interface RevokingRun {
   readonly revocations: readonly Revocation[];
   readonly writes: readonly Write[];
   readonly published: readonly Published[];
+  readonly causes: Causes;
   readonly endMs: number;
 }
 
@@ -38,6 +39,7 @@ export function checkRevocations(connection: Connection, run: RevokingRun): void
   const isServed = (operation: Operation): boolean => {
     const { calls, kind } = operation;
     if (kind === "message") return isLate(run.published.find(({ text }) => text === calls[0][1]).publisher);
+    if (isUnblocked(operation, run.causes)) return false;
     return (
       isOnData(operation) && isLate(operation) && !hasUnknownOutcome(operation) && errorOf(operation) === null
     );

@@ -2,7 +2,7 @@
 // that they do not reach. Exit status 1 if a history fails.
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 
 const modules = [
@@ -15,16 +15,15 @@ const modules = [
   "node/requests",
 ];
 
-const directory = mkdtempSync(join(tmpdir(), "vlot-coverage-"));
-const flags = ["--coverage", "--coverage-reporter=lcov", `--coverage-dir=${directory}`, "--timeout=600000"];
-const { exitCode } = Bun.spawnSync(
-  [process.execPath, "test", join(import.meta.dir, "histories.ts"), ...flags],
-  {
-    stdio: ["ignore", "inherit", "inherit"],
-  },
-);
-const files = filesIn(readFileSync(join(directory, "lcov.info"), "utf8"));
-rmSync(directory, { recursive: true });
+const partCount = Math.min(4, availableParallelism());
+const parts = await Promise.all(Array.from({ length: partCount }, (_, part) => measure(part)));
+const records = parts.flatMap(({ lcov }) => filesIn(lcov));
+// Bun lists more lines of a function that has never run, so a line counts as missed only if all processes say so.
+const files = [...Map.groupBy(records, ({ path }) => path)].map(([path, all]) => ({
+  path,
+  lineCount: Math.min(...all.map(({ lineCount }) => lineCount)),
+  missed: all[0].missed.filter((line) => all.every(({ missed }) => missed.includes(line))),
+}));
 
 for (const module of modules) {
   const own = files.filter(({ path }) => path.startsWith(`src/${module}/`));
@@ -34,7 +33,22 @@ for (const module of modules) {
   for (const { missed, path } of process.argv.includes("--lines") ? own : [])
     if (missed.length > 0) console.log(`  ${path}: ${missed.join(" ")}`);
 }
-process.exit(exitCode);
+process.exit(Math.max(...parts.map(({ status }) => status)));
+
+async function measure(part: number): Promise<{ lcov: string; status: number }> {
+  const directory = mkdtempSync(join(tmpdir(), "vlot-coverage-"));
+  const flags = ["--coverage", "--coverage-reporter=lcov", `--coverage-dir=${directory}`, "--timeout=600000"];
+  const status = await Bun.spawn(
+    [process.execPath, "test", join(import.meta.dir, "histories.ts"), ...flags],
+    {
+      env: { ...process.env, PART: `${part}/${partCount}` },
+      stdio: ["ignore", "inherit", "inherit"],
+    },
+  ).exited;
+  const lcov = readFileSync(join(directory, "lcov.info"), "utf8");
+  rmSync(directory, { recursive: true });
+  return { lcov, status };
+}
 
 function filesIn(lcov: string): { path: string; lineCount: number; missed: string[] }[] {
   return lcov.split("end_of_record").map((record) => {

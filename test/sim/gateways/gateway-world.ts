@@ -19,6 +19,8 @@ export interface GatewayWorldOptions {
   readonly machines?: number;
   /** The last machine of each shard is a witness. */
   readonly hasWitness?: boolean;
+  /** The nodes with the same number are the processes of one machine. */
+  readonly areSiblings?: boolean;
   /** Of the servers. */
   readonly settings?: Settings;
   readonly traceLinesMax?: number;
@@ -64,7 +66,9 @@ export class GatewayWorld {
       isWatched: options.isWatched ?? true,
     });
     this.whole = whole;
-    this.shards = ["a", "b", "c"].slice(0, shards).map(
+    const prefixes = ["a", "b", "c"].slice(0, shards);
+    const siblingsOf = (name: string) => prefixes.slice(1).map((prefix) => prefix + name.slice(1));
+    this.shards = prefixes.map(
       (prefix) =>
         new VirtualWorld({
           seed: whole.random.uint32(),
@@ -72,6 +76,7 @@ export class GatewayWorld {
           within: { world: whole, prefix },
           settings,
           failed: options.failed,
+          ...(options.areSiblings === true && prefix === "a" && { siblingsOf }),
           settingsOf: (name) => (hasWitness && name === `${prefix}n${machines}` ? { role: "witness" } : {}),
         }),
     );

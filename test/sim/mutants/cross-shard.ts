@@ -40,7 +40,7 @@ export const crossShard: readonly Mutant[] = [
   mutant("decision-forgotten-early", "a commit is forgotten before all participants have finished", {
     file: "coordination/cross-shard/two-phase-commit.ts",
     find: "    session.counts.commits++;\n",
-    replace: "    session.counts.commits++;\n    session.finished(plan.home, this.#id, 0);\n",
+    replace: "    session.counts.commits++;\n    session.finished(plan.home, this.id, 0);\n",
   }),
   mutant("no-second-read-round", "a read of several shards is answered after its first round", {
     file: "coordination/cross-shard/validated-read.ts",

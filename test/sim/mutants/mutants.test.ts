@@ -14,9 +14,14 @@ test("planted() changes one place and refuses none or several", () => {
   expect(() => planted("abcb", [edit])).toThrow("2 places");
 });
 
+const transpiler = new Bun.Transpiler({ loader: "ts" });
+
 for (const mutant of allMutants) {
   test(`${mutant.name} fits the sources`, async () => {
-    for (const [path, text] of plantedSources(mutant)) expect(text).not.toBe(await Bun.file(path).text());
+    for (const [path, text] of plantedSources(mutant)) {
+      expect(text).not.toBe(await Bun.file(path).text());
+      expect(() => transpiler.transformSync(text)).not.toThrow();
+    }
   });
 }
 

@@ -31,6 +31,16 @@ export class MoveMaker {
     else this.uniteWithFirst();
   }
 
+  /** Shards that are started as siblings unite by themselves. */
+  awaitSiblings(): void {
+    const hasSlots = (world: VirtualWorld): boolean =>
+      shardOf(world)
+        ?.table.runs()
+        .some(({ owner }) => owner === idOf(world)) === true;
+    const isShared = (): boolean => this.#shards.every(hasSlots) && this.isIdle;
+    this.#shards[0].runUntil("the siblings have shared the slots", isShared, 3 * shardedClusterLimitMs);
+  }
+
   /** All meet at the same time, and the last slots are given away after that. */
   #uniteWithSlots(): void {
     const shards = this.#shards;

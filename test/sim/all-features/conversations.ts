@@ -1,0 +1,36 @@
+// What the tools of an operator send beside the clients. None of it changes data. Each line has a request, and after the arrow a pattern for
+// its reply. A request that gets no reply has no arrow.
+
+const script = "return(redis.call('exists',KEYS[1]))";
+const sha = new Bun.CryptoHasher("sha1").update(script).digest("hex");
+
+/** `KEY` stands for one of the clients' keys. */
+export const conversations: readonly (readonly string[])[] = [
+  ["INFO everything -> # Keyspace", "INFO commandstats errorstats -> # Commandstats"],
+  ["CLIENT LIST -> cmd=client\\|list", "CLIENT LIST TYPE pubsub -> ^$|flags=P"],
+  ["CLIENT KILL USER nobody -> ^-ERR No such user", "CLIENT INFO -> ^id="],
+  ["CONFIG GET * -> maxmemory", "CONFIG GET port maxmemory -> ^\\[\\w+, \\d+, \\w+, \\d+\\]$"],
+  ["CONFIG RESETSTAT -> ^OK$", "CONFIG SET slowlog-log-slower-than 0 -> ^OK$", "SLOWLOG GET -> ^\\["],
+  ["CONFIG SET no-such-option 1 -> ^-ERR", "CONFIG SET maxmemory-clients 1gb -> ^OK$"],
+  ["ACL LOG -> ^\\[", "ACL LIST -> user default", "ACL USERS -> default", "ACL GENPASS -> ^\\w{64}$"],
+  ["AUTH nobody wrong -> ^-WRONGPASS", "ACL WHOAMI -> ^default$"],
+  ["PUBSUB CHANNELS -> ^\\[", "PUBSUB NUMSUB news -> ^\\[news, \\d+\\]$", "PUBSUB NUMPAT -> ^\\d+$"],
+  ["ROLE -> ^\\[(master|slave)", "TIME -> ^\\[\\d+, \\d+\\]$", "LASTSAVE -> ^\\d+$"],
+  ["DBSIZE -> ^\\d+$", "RANDOMKEY -> ", "SCAN 0 COUNT 1000 -> ^\\[\\d+, \\[", "MEMORY USAGE KEY -> "],
+  ["MONITOR -> ^OK$"],
+  ["HELLO 3 -> proto: 3", "CLIENT TRACKING ON BCAST -> ^OK$", "WATCH KEY -> ^OK$"],
+  ["CLIENT REPLY OFF", "EXISTS KEY", "PING", "CLIENT REPLY ON -> ^OK$", "CLIENT REPLY SKIP", "TYPE KEY"],
+  [
+    ...["MULTI -> ^OK$", "ECHO one -> ^QUEUED$", "EXISTS KEY -> ^QUEUED$", "CLIENT SETNAME tool -> ^QUEUED$"],
+    ...["CLIENT GETNAME -> ^QUEUED$", "EXEC -> ^\\[one, [01], OK, tool\\]$"],
+  ],
+  [`SCRIPT LOAD ${script} -> ^${sha}$`, `SCRIPT EXISTS ${sha} -> ^\\[[01]\\]$`, "FUNCTION LIST -> ^\\["],
+  [`EVAL_RO ${script} 1 KEY -> ^[01]$`, `EVALSHA_RO ${sha} 1 KEY -> ^[01]$|^-NOSCRIPT`],
+  ["XREAD BLOCK 20 STREAMS tool:a tool:b $ $ -> ^\\(nil\\)$"],
+  ["SORT_RO KEY BY weight:* GET # GET value:* -> ^\\[|^-WRONGTYPE|^-ERR BY option of SORT denied"],
+];
+
+export const conversationsWithNodes: readonly (readonly string[])[] = [
+  ["RAFT.DEBUG TRACE 100 -> ", "RAFT.DEBUG TRACE -> "],
+  ["INFO raft -> raft_role"],
+];

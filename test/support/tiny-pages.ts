@@ -9,6 +9,7 @@ export function useTinyPages() {
 }
 
 export function withTinyPages(run) {
-  using _pages = useTinyPages();
+  using stack = new DisposableStack();
+  stack.use(useTinyPages());
   return run();
 }

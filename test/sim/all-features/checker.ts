@@ -272,8 +272,8 @@ export class Checker {
     if (this.#run.causes.had("restart", [open.sentMs, endedMs]) && this.#isInDoubt(open)) return;
     cursor.at = operations.indexOf(open);
     const served = this.#specification.differenceTo({ kind: "nil" }, open, []);
-    // A key that gets another type wakes no client.
-    if (served !== null && !served.startsWith("-WRONGTYPE"))
+    // A key that gets another type wakes no client, and nor does the deletion of its consumer.
+    if (served !== null && served !== "a change" && !served.startsWith("-WRONGTYPE"))
       this.#fail(cursor, `it is still blocked, although it could be served: ${brief(served, 200)}`);
   }
 

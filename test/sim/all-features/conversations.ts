@@ -34,3 +34,19 @@ export const conversationsWithNodes: readonly (readonly string[])[] = [
   ["RAFT.DEBUG TRACE 100 -> ", "RAFT.DEBUG TRACE -> "],
   ["INFO raft -> raft_role"],
 ];
+
+const largeBytes = 1_200_000;
+const large = "x".repeat(largeBytes);
+const repeat = `EVAL return(('x'):rep(1000):rep(${largeBytes / 1000})) 1 KEY`;
+
+/** Such requests wait for memory, and such replies pass through a follower or a gateway in parts. */
+export const largeConversations: readonly (readonly string[])[] = [
+  [`EVAL_RO return(#ARGV[1]) 1 KEY ${large} -> ^${largeBytes}$`],
+  Array(40).fill(`EVAL_RO return(#ARGV[1]) 1 KEY ${large.slice(-30_000)} -> ^30000$`),
+  [`${repeat.replace("EVAL", "EVAL_RO")} -> ^x{${largeBytes}}$`],
+  [`${repeat} -> ^x{${largeBytes}}$`, "EXISTS KEY -> ^[01]$"],
+  ["MULTI -> ^OK$", `${repeat} -> ^QUEUED$`, "PING -> ^QUEUED$", `EXEC -> ^\\[x{${largeBytes}}, PONG\\]$`],
+];
+
+/** The index is that of search-trial.ts. */
+export const query = ["FT.SEARCH documents * NOCONTENT LIMIT 0 1000 -> ^\\[\\d+|such index"];

@@ -6,7 +6,6 @@ import { type Connection, errorOf, type Operation, signaturesOf, timeoutMsOf } f
 
 /**
  *   leading       the node leads the only shard
- *   shards        there are several shards
  *   cluster mode  the nodes treat their clients as those of Redis Cluster
  *   lossy         the network loses packets, or is slow
  *   server        a node is faulty, or its links are
@@ -26,7 +25,6 @@ import { type Connection, errorOf, type Operation, signaturesOf, timeoutMsOf } f
  */
 export type CauseKind =
   | "leading"
-  | "shards"
   | "cluster mode"
   | "lossy"
   | "server"
@@ -206,9 +204,8 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "message out of place",
     cause:
-      "The client is connected to a follower, there are several shards, or a node or a link has failed. Messages and replies take different ways then.",
-    holds: ({ connection, had, isOnGateway }) =>
-      !(isOnGateway || had("leading", connection.target)) || had("shards") || had("server"),
+      "The client is not connected to the leader of the only shard, so its messages and replies take different ways.",
+    holds: ({ connection, had }) => !had("leading", connection.target) || had("server"),
   },
   {
     deviation: "missed message",
@@ -364,7 +361,8 @@ export class Causes {
     const untilEnd = [connection.operations[0]?.sentMs ?? fromMs, connection.endedMs];
     const wasUserDeleted = this.had("revocation", untilEnd);
     const isClosedByOperator = wasUserDeleted || this.had("kill", untilEnd, connection.name);
-    const isSpared = !connection.hasLeft && losses.length === 0 && !isClosedByOperator;
+    const isSpared =
+      operation?.reply === null && !connection.hasLeft && losses.length === 0 && !isClosedByOperator;
     const scene: Scene = {
       operation,
       connection,

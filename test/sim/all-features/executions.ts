@@ -104,6 +104,8 @@ export function executionsOf(world: VirtualWorld, { byShard }: CommitTimes, pipe
   }
 }
 
+const ignore = (): void => undefined;
+
 export class LogReplay extends StateMachine {
   /** How many steps of a pipeline the running command has begun. */
   stepCount = 0;
@@ -144,7 +146,6 @@ export class LogReplay extends StateMachine {
   replay(entries, commitTimes: ReadonlyMap<number, number>): Execution[] {
     // A command such as LTRIM is announced even if it changes nothing.
     const announced = (): void => void this.#published.push("");
-    const ignore = (): void => undefined;
     this.keyspace.observer = {
       keyChanged: ignore,
       keyNoticed: announced,
@@ -157,6 +158,7 @@ export class LogReplay extends StateMachine {
       const expires = this.keyspace.nextDeadlineMs <= stampMs;
       this.beginEntry({ index, stampMs, term, membership });
       if (expires) this.#add("expiry", [], "");
+      this.#published.length = 0;
       this.#addEnded();
       if (body !== null) this.runBody(body);
     }

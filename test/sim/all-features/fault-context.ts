@@ -15,6 +15,7 @@ export interface FaultContext {
   readonly audience: Audience;
   readonly plan: Plan;
   readonly hasArchive: boolean;
+  readonly hasSearch: boolean;
   readonly causes: Causes;
   readonly mover: MoveMaker;
   /** Those that have keys. */

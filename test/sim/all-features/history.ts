@@ -134,7 +134,8 @@ class History {
   }
 
   async #runAndCheck(): Promise<void> {
-    using _pages = this.#plan.features.hasTier ? useTinyPages() : null;
+    using stack = new DisposableStack();
+    if (this.#plan.features.hasTier) stack.use(useTinyPages());
     using pipelines = recordPipelines();
     this.#setUp();
     await this.#strike();
@@ -167,7 +168,6 @@ class History {
       });
     const { lossEvery, pipeBytes } = (whole.network.character = swarm.network);
     if (pipeBytes < slowPipeBytes || lossEvery > 0) this.#causes.begin("lossy", "", 0);
-    if (shards.length > 1) this.#causes.begin("shards", "", 0);
     if (hasClusterClients) this.#causes.begin("cluster mode", "", 0);
     for (const machine of whole.machines) machine.diskSpeed = swarm.diskSpeed;
   }
@@ -235,6 +235,7 @@ class History {
       mover: this.#mover,
       slots: this.#slots,
       hasArchive: this.#sideWorkloads.archive !== null,
+      hasSearch: this.#sideWorkloads.hasSearch,
       random: this.#newRandom(),
       swarm: plan.swarm,
       supervisors: this.#supervisors,

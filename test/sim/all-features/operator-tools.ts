@@ -1,21 +1,32 @@
 // Commands that change no data: those that inspect a process, CLIENT PAUSE, UNBLOCK and KILL, and WAIT. They arrive at any stage of any
 // fault, and each must be answered.
 
+import { runningQueriesMax } from "../../../src/node/replica/open-queries.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
-import type { Steps } from "../gateways/steps.ts";
+import { runSteps, type Steps } from "../gateways/steps.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
-import { conversations, conversationsWithNodes } from "./conversations.ts";
+import { conversations, conversationsWithNodes, largeConversations, query } from "./conversations.ts";
 import { isDeviating } from "./deviations.ts";
 import { aWhile, beginCause, type FaultContext, recordFault } from "./fault-context.ts";
-import type { Family } from "./repeated-faults.ts";
+import { brief } from "./operation.ts";
+import { beginShortage, type Family, undoesOperations } from "./repeated-faults.ts";
 
 export const operatorTools: readonly Family[] = [
   { name: "inspection", percent: 30, strike: inspect },
   { name: "client pause", percent: 15, strike: pauseClients },
   { name: "waits for copies", percent: 20, strike: waitForCopies },
   { name: "interrupted clients", percent: 20, strike: interruptClient },
+  {
+    name: "large requests",
+    percent: 60,
+    applies: ({ plan }) => plan.hasLargeValues,
+    strike: sendLargeRequests,
+  },
+  { name: "many queries", percent: 50, applies: ({ hasSearch }) => hasSearch, strike: sendManyQueries },
 ];
 
+/** With so much left, a process has memory for one large request or reply, or for a few. */
+const scarceMegabytes = [22, 23, 24, 26, 30];
 const monitorLine = /^\d+\.\d{6} \[/;
 
 function* inspect(context: FaultContext): Steps {
@@ -35,6 +46,51 @@ function* inspect(context: FaultContext): Steps {
   if (chance(random, 30)) tool.socket.sendBytes(Buffer.from(pick(random, ["*1\r\n$x\r\n", "POST /\r\n"])));
   yield 20;
   tool.socket.close();
+}
+
+function* sendLargeRequests(context: FaultContext): Steps {
+  const { audience, random, world } = context;
+  const target = pick(random, audience.targets());
+  const hosts = [...world.gateways, ...world.whole.machines].filter(({ name }) => name === target);
+  const end =
+    undoesOperations(context) && chance(random, 60) ? beginShortage(context, hosts, scarceMegabytes) : null;
+  // The process has to notice the shortage first.
+  yield 200;
+  const linesOf = () => [pick(random, largeConversations), pick(random, largeConversations)].flat();
+  runSteps(world.whole, endAfter(aWhile(context), end));
+  yield* converseAtOnce(context, target, Array.from({ length: 3 }, linesOf));
+  yield 3 * context.swarm.electionTimeoutMs + 3 * aWhile(context);
+}
+
+function* endAfter(delayMs: number, end: (() => void) | null): Steps {
+  yield delayMs;
+  end?.();
+}
+
+/** A node runs only some of them at a time. */
+function* sendManyQueries(context: FaultContext): Steps {
+  const target = pick(context.random, context.audience.targets());
+  yield* converseAtOnce(
+    context,
+    target,
+    Array.from({ length: runningQueriesMax + 5 }, () => query),
+  );
+  yield 3 * aWhile(context);
+}
+
+function* converseAtOnce(context: FaultContext, target: string, all: readonly (readonly string[])[]): Steps {
+  const { audience, random, world } = context;
+  const key = pick(random, audience.source.keys);
+  recordFault(context, "burst", [{ name: target }]);
+  let openCount = all.length;
+  function* converse(lines: readonly string[]): Steps {
+    const tool = new Tool(context, target);
+    yield* tool.send(lines, key);
+    tool.socket.close();
+    openCount--;
+  }
+  for (const lines of all) runSteps(world.whole, converse(lines));
+  yield () => openCount === 0;
 }
 
 /** CLIENT UNBLOCK or CLIENT KILL, for a client that waits for a reply. */
@@ -103,9 +159,9 @@ class Tool {
       if (reply === null || this.#isOver() || reply.kind === "push" || monitorLine.test(text)) return;
       const [request, pattern] = answered[replies.length] ?? ["nothing", "^-ERR Protocol error"];
       // An error that comes from the state of the cluster may change the later replies, too.
-      const isExcused = [...replies, text].some((each) => isDeviating(each.slice(1)));
+      const isExcused = [...replies, text].some((each) => isDeviating(each.replace(/^\[?-/, "")));
       if (!isExcused && !new RegExp(pattern).test(text))
-        throw new Error(`${request} has got ${text} from ${this.socket.target}`);
+        throw new Error(`${brief(request, 200)} has got ${brief(text, 200)} from ${this.socket.target}`);
       replies.push(text);
     };
     for (const [request] of parts)

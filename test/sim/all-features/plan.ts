@@ -71,7 +71,16 @@ export function drawPlan(random: SeededRandom, parts: Parts, { gatewayCounts, sh
   /** As in aged-cluster.ts. */
   const boundary = isForUpgrade || isLasting ? null : boundaryOf(random.below(1000));
   return {
-    ...{ shardCount, gatewayCount, hasWitness, hasClusterClients, isLasting, pathFault, isPatient },
+    ...{
+      shardCount,
+      gatewayCount,
+      hasWitness,
+      hasClusterClients,
+      hasLargeValues,
+      isLasting,
+      pathFault,
+      isPatient,
+    },
     ...{ features, source, swarm, timeouts, nodeSettings },
     nodeCount: !hasMoreNodes ? 3 : isLasting ? 5 : pick(random, [4, 5]),
     usesNodes: gatewayCount === 0 || draw("clients of nodes", 60),

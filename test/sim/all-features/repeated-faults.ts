@@ -135,22 +135,27 @@ function* pauseGateway(context: FaultContext): Steps {
 }
 
 /** At the previous feature level, a limit leaves half of an operation. */
-function undoesOperations({ audience }: FaultContext): boolean {
+export function undoesOperations({ audience }: FaultContext): boolean {
   return !audience.source.isForUpgrade;
 }
 
-/** Another program leaves so little that data, or also requests and replies, are refused. */
 function* takeMemory(context: FaultContext): Steps {
-  const { random, world } = context;
-  const hosts = someHosts(context, world.gateways);
-  const leftBytes = pick(random, [20, 30, 45, 60, 70]) * megabyte;
+  const end = beginShortage(context, someHosts(context, context.world.gateways), [20, 30, 45, 60, 70]);
+  yield aWhile(context);
+  end();
+}
+
+/** Another program leaves so little memory that data, or also requests and replies, are refused. The returned function ends that. */
+export function beginShortage(context: FaultContext, hosts, leftMegabytes: readonly number[]): () => void {
+  const leftBytes = pick(context.random, leftMegabytes) * megabyte;
   recordFault(context, "memory-taken", hosts, `(${leftBytes / megabyte} MB left)`);
   const end = beginCause(context, "memory", hosts);
   for (const { memory } of hosts)
     Object.assign(memory, { limitBytes: machineBytes, otherBytes: machineBytes - leftBytes });
-  yield aWhile(context);
-  for (const { memory } of hosts) memory.otherBytes = 0;
-  end();
+  return () => {
+    for (const { memory } of hosts) memory.otherBytes = 0;
+    end();
+  };
 }
 
 function* takeDiskSpace(context: FaultContext): Steps {

@@ -47,6 +47,10 @@ export class SideWorkloads {
     this.slots = this.#trials.length === 0 ? [] : tags.map((tag) => keySlot(tag));
   }
 
+  get hasSearch(): boolean {
+    return this.#trials.some((trial) => trial instanceof SearchTrial);
+  }
+
   get counts(): Record<string, number> {
     return Object.assign({}, ...[this.archive, this.#readers, ...this.#trials].map((each) => each?.counts));
   }

@@ -22,6 +22,7 @@ const coreTypes = ["list", "set", "hash", "zset", "stream"];
 /** Those of `notify-keyspace-events KA`. */
 const eventClasses = new Set("Kg$lshzxetd");
 const caller = { ...nobody, mayRunLong: true };
+const ignore = (): void => undefined;
 
 export type Watched = Parameters<typeof transactionArgs>[0];
 
@@ -38,7 +39,6 @@ export class Specification {
   constructor() {
     const published = (channel, text) => (this.published.push([channel, text]), 0);
     this.#execution = new Execution(this.keyspace, commands, { ...noEvents, published });
-    const ignore = (): void => undefined;
     this.keyspace.observer = new KeyWatch({
       tracking: { keyChanged: ignore, writeOf: ignore },
       buffer: { isRead: false, interrupt: ignore },

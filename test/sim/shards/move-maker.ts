@@ -33,10 +33,6 @@ export class MoveMaker {
 
   /** Shards that are started as siblings unite by themselves. */
   awaitSiblings(): void {
-    const hasSlots = (world: VirtualWorld): boolean =>
-      shardOf(world)
-        ?.table.runs()
-        .some(({ owner }) => owner === idOf(world)) === true;
     const isShared = (): boolean => this.#shards.every(hasSlots) && this.isIdle;
     this.#shards[0].runUntil("the siblings have shared the slots", isShared, 3 * shardedClusterLimitMs);
   }
@@ -205,6 +201,10 @@ function leaderOf(world: VirtualWorld): VirtualProcess | null {
 
 function shardOf(world: VirtualWorld): Shard | null {
   return leaderOf(world)?.node.keyspace?.shard ?? null;
+}
+
+function hasSlots(world: VirtualWorld): boolean {
+  return shardOf(world)?.table.ownsSlots(idOf(world)) === true;
 }
 
 function idOf(world: VirtualWorld): string {

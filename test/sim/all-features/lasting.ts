@@ -47,7 +47,7 @@ export async function outlastFaults(context: FaultContext): Promise<void> {
   Object.assign(counts, check.counts);
   for (const probes of check.probes) probes.close();
   whole.network.heal();
-  for (const machine of faults.flatMap(({ stopped }) => [...stopped])) {
+  for (const machine of faults.flatMap(({ stopped }) => Array.from(stopped))) {
     if (machine.isRunning) machine.kill();
     machine.start();
   }

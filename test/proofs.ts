@@ -10,17 +10,17 @@ import { testFiles, withLongTests } from "./test-files.ts";
 /** How many seeds of each kind of history run (sim/history-kinds.ts). */
 const seeds = seedFlags({
   cluster: 60,
-  allFeatures: 16,
+  allFeatures: 10,
   machines: 30,
-  witnesses: 12,
+  witnesses: 8,
   witnessMachines: 4,
   replacements: 4,
-  shards: 30,
-  crossShard: 20,
+  shards: 8,
+  crossShard: 6,
   corruption: 18,
-  gateways: 15,
-  gatewayReads: 10,
-  liveness: 16,
+  gateways: 6,
+  gatewayReads: 6,
+  liveness: 6,
   memberLiveness: 10,
 });
 

@@ -27,6 +27,15 @@ const fillers = {
   tdigest: ["tdigest.create", "tdigest.add"],
   suggestion: ["ft.sugadd"],
 };
+/** By type: a read that shows nearly every change of a key. */
+const wholeReads = {
+  list: ["LRANGE", "0", "-1"],
+  "sorted-set": ["ZRANGE", "0", "-1", "WITHSCORES"],
+  stream: ["XRANGE", "-", "+"],
+  string: ["GET"],
+  hash: ["HGETALL"],
+  set: ["SMEMBERS"],
+};
 /** Each seed has one type for which clients can block. */
 const queueGroups = ["list", "list", "sorted-set", "stream"];
 /** Their results are random, or depend on how a node stores a value. */
@@ -76,6 +85,8 @@ export class CallSource {
   readonly hasReaders: boolean;
   /** Those of the last subscriptions that were confirmed. Most messages go there. */
   #recentChannels = channels;
+  /** A read of the key of the last write that was acknowledged. */
+  readBack: Args | null = null;
   readonly #commands;
   readonly #hasShards: boolean;
   readonly #timeoutsMs: readonly number[];
@@ -165,6 +176,13 @@ export class CallSource {
   channel(random: SeededRandom): string {
     const name = pick(random, ["channel", "channel", "channe[l]", "shard"]);
     return chance(random, 30) ? pick(random, channels) : `${name} ${++this.#uniqueCount}`;
+  }
+
+  /** A client has got the reply to a command that may have written. */
+  acknowledged(args: Args): void {
+    const [name, ...rest] = wholeReads[commandOf(args).group] ?? [];
+    const [key] = keysIn(args);
+    if (name !== undefined && key !== undefined) this.readBack = [name, key, ...rest];
   }
 
   subscribed(name: string): void {

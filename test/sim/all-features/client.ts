@@ -294,6 +294,9 @@ export class Client {
 
   /** A write if the history has hardly any reads. */
   #nextRead(): Args {
+    const { hasReaders, readBack } = this.#audience.source;
+    if (hasReaders && readBack?.[1].startsWith(this.prefix) === true && chance(this.#random, 60))
+      return readBack;
     let args = this.#nextCall();
     for (
       let left = 30;
@@ -416,6 +419,13 @@ export class Client {
     connection.operations.push(operation);
     const mayRunLater = errorOf(operation)?.startsWith("TIMEOUT") === true;
     if (!mayRunLater) for (const signature of signaturesOf(operation)) openSignatures.delete(signature);
+    if (
+      operation.kind === "command" &&
+      reply.kind !== "error" &&
+      reply.kind !== "nil" &&
+      signaturesOf(operation).length > 0
+    )
+      this.#audience.source.acknowledged(operation.calls[0]);
     const subscribed = operation.kind === "subscribe" ? operation.calls[0][1] : allNotifications;
     if (subscribed !== allNotifications) this.#audience.source.subscribed(subscribed);
     const isRedirected = errorOf(operation)?.includes("MOVED ") === true;

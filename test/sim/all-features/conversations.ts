@@ -6,7 +6,7 @@ const sha = new Bun.CryptoHasher("sha1").update(script).digest("hex");
 
 /** `KEY` stands for one of the clients' keys. */
 export const conversations: readonly (readonly string[])[] = [
-  ["INFO everything -> # Keyspace", "INFO commandstats errorstats -> # Commandstats"],
+  ["INFO everything -> ^# Server", "INFO commandstats errorstats -> # Commandstats"],
   ["CLIENT LIST -> cmd=client\\|list", "CLIENT LIST TYPE pubsub -> ^$|flags=P"],
   ["CLIENT KILL USER nobody -> ^-ERR No such user", "CLIENT INFO -> ^id="],
   ["CONFIG GET * -> maxmemory", "CONFIG GET port maxmemory -> ^\\[\\w+, \\d+, \\w+, \\d+\\]$"],

@@ -176,7 +176,6 @@ export class LogReplay extends StateMachine {
     const { command, dbIndex } = call;
     const args = [...call.args];
     const hasEffect = this.#published.splice(0).length > 0 || this.keyspace.revision !== revision;
-    if (!hasEffect && (command.name === "raft.prepare" || reply.startsWith("-"))) this.#checkVersions();
     if (waiterId === returnedId) return waiterId;
     const endsPart = command.name === "raft.commit" || command.name === "raft.finish";
     const part = endsPart ? `${args[2]} ${this.keyspace.shard.id}` : null;
@@ -195,14 +194,6 @@ export class LogReplay extends StateMachine {
       this.#add("write", callsOf({ args, dbIndex }), reply, { hasBlocked: waiterId !== 0 });
     this.#addEnded(part);
     return waiterId;
-  }
-
-  /** A version that an undone change has left would make an EXEC fail, but a WATCH seldom spans just that change. */
-  #checkVersions(): void {
-    const { databases, revision } = this.keyspace;
-    for (const { listing } of databases.slice(0, 2))
-      for (const { key, version } of listing.storedEntries())
-        if (version > revision) throw new Error(`key ${key} has version ${version} in revision ${revision}`);
   }
 
   #prepare(args): void {

@@ -22,7 +22,11 @@ const patientTimeouts = { "leader-wait-timeout": "15000", "proxy-response-timeou
 const standaloneModes = [{ "follower-mode": "standalone" }, { standalone: "yes" }, { standalone: "yes" }];
 const clusterModes = [{}, { "follower-proxy": "yes" }];
 
-export function drawPlan(random: SeededRandom, parts: Parts, { gatewayCounts, shardCounts }: Setting) {
+export function drawPlan(
+  random: SeededRandom,
+  parts: Parts,
+  { gatewayCounts, isQuick, shardCounts }: Setting,
+) {
   const draw = (name: string, percent: number): boolean => parts.draws(random, name, percent);
   const shardCount = pick(random, shardCounts);
   const gatewayCount = pick(random, gatewayCounts);
@@ -49,7 +53,7 @@ export function drawPlan(random: SeededRandom, parts: Parts, { gatewayCounts, sh
     mayPin: !hasClusterClients,
     seesAllKeys: source.seesAllKeys,
   });
-  const swarm = swarmOf(random, { hasLargeValues, isLasting });
+  const swarm = swarmOf(random, { hasLargeValues, isUsual: isLasting || isQuick === true });
   const isPatient = !isLasting && draw("patience", 70);
   const shortTimeouts = {
     "leader-wait-timeout": pick(random, ["100", "500"]),
@@ -91,11 +95,11 @@ export function drawPlan(random: SeededRandom, parts: Parts, { gatewayCounts, sh
   };
 }
 
-function swarmOf(random: SeededRandom, { hasLargeValues, isLasting }): Swarm {
+function swarmOf(random: SeededRandom, { hasLargeValues, isUsual }): Swarm {
   let swarm: Swarm;
   do swarm = drawSwarm(random.uint32());
   while (swarm.electionTimeoutMs > electionTimeoutMsMax);
-  if (isLasting) return withUsualOptions(swarm);
+  if (isUsual) return withUsualOptions(swarm);
   if (chance(random, 40)) swarm = withLastingLinks(swarm);
   return hasLargeValues ? forLargeValues(swarm) : swarm;
 }

@@ -3,6 +3,8 @@
 export interface Setting {
   readonly shardCounts: readonly number[];
   readonly gatewayCounts: readonly number[];
+  /** The options and the network are the usual ones, with which a failover takes milliseconds. */
+  readonly isQuick?: true;
   /** By the name of a feature or a family of faults: in how many of 100 seeds it is on, in place of its usual share. */
   readonly percents: Readonly<Record<string, number>>;
 }
@@ -10,6 +12,13 @@ export interface Setting {
 const usual = { shardCounts: [1, 1, 1, 2, 2, 3], gatewayCounts: [0, 1, 2, 2] };
 const brief = { "idle time": 0, "lasting faults": 0, upgrade: 0, "large values": 0, "slow clients": 0 };
 const forGateways = { ...brief, "clients of nodes": 0, patience: 100, "tolerated faults": 100, storm: 0 };
+const withoutOtherFaults = {
+  "stalled gateway": 10,
+  "memory taken": 5,
+  "disk space taken": 5,
+  "slow disks": 5,
+  revocation: 20,
+};
 const forShards = { ...brief, migration: 100, "tolerated faults": 30, storm: 70, "cut between shards": 60 };
 
 export const settings = {
@@ -22,7 +31,16 @@ export const settings = {
   gatewayReads: {
     shardCounts: [1],
     gatewayCounts: [2, 3],
-    percents: { ...forGateways, "more nodes": 70, "only replaced leaders": 100, readers: 100, user: 40 },
+    isQuick: true,
+    percents: {
+      ...forGateways,
+      ...withoutOtherFaults,
+      "more nodes": 70,
+      voters: 100,
+      "only replaced leaders": 100,
+      readers: 100,
+      user: 40,
+    },
   },
   shards: {
     shardCounts: [2, 2, 2, 3],

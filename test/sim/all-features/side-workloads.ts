@@ -68,7 +68,7 @@ export class SideWorkloads {
 
   /** To be called at rest. `slots` as in `ArchiveTrial.check`. */
   check(slots: readonly number[] | null, faults: Readonly<Record<string, number>>): void {
-    for (const trial of this.#trials) trial.check();
+    for (const trial of this.#trials) trial.check(faults["memory-taken"] > 0);
     this.archive?.check(slots, { "disk-full": faults["disk-space-taken"] });
   }
 

@@ -4,7 +4,8 @@ import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { runUntilSeen } from "../histories.ts";
-import { historyKinds } from "../history-kinds.ts";
+import { runAllFeaturesSeed } from "../all-features/history.ts";
+import { Parts } from "../all-features/parts.ts";
 import { runReplacementSeed, runWitnessMachineSeed } from "../machines/machine-history.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import { commandsWithPlantedSet, PlantedFailure } from "../world/planted-command.ts";
@@ -26,9 +27,16 @@ function witnessWorld(options = {}) {
   return world;
 }
 
+/** The wipe is rare, and the seeds before it take less time without the other clients and faults. */
+function runWithTwoClients(seed) {
+  const clients = Array.from({ length: 35 }, (_, at) => `client ${at + 3}`);
+  const parts = new Parts(new Set([...clients, "faults of shard 1"]));
+  return runAllFeaturesSeed(seed, { setting: "witnesses", parts });
+}
+
 long(
   test.each([
-    ["a leader that loses its disk", historyKinds.witnesses.run, "witness-backlog-wipe"],
+    ["a leader that loses its disk", runWithTwoClients, "witness-backlog-wipe"],
     ["a restored disk", runWitnessMachineSeed, "restored-disk"],
     ["a partitioned voter that is replaced", runReplacementSeed, "replace-partitioned"],
   ]),

@@ -74,7 +74,7 @@ export class WitnessBacklog {
     yield* found(context, () => away.some(({ process }) => process?.node.state === "up") || null);
     if (context.isOver || supervisor.isHeld(leader)) return;
     if (
-      context.chance(50) &&
+      context.chance(90) &&
       leader === world.leader &&
       context.budget.allowsRemoval &&
       wipeDisk(context, leader)

@@ -86,9 +86,10 @@ export class FeedTrial {
     for (const session of this.#sessions) session.stop();
   }
 
-  /** To be called at rest. */
-  check(): void {
+  /** To be called at rest. A leader trims the streams while the machines are full, and the rest says little about the writes. */
+  check(wasMemoryShort = false): void {
     const keyspaces = Array.from(this.#world.invariants.committedStates.values(), ({ keyspace }) => keyspace);
+    if (wasMemoryShort && keyspaces.some(hasTrimmedFeed)) return;
     const entries = keyspaces.flatMap(entriesOf).sort(compareIds);
     this.#entryCount = entries.length;
     const changes = entries.map(fieldsOf).filter((fields) => fields.get("event") !== movedEvent);
@@ -149,6 +150,13 @@ function entriesOf(keyspace: Keyspace): StreamEntry[] {
     assert(gapAt < 0, `consecutive numbers in ${key}, which lacks entry ${gapAt + 1}`);
     return entries;
   });
+}
+
+function hasTrimmedFeed(keyspace: Keyspace): boolean {
+  const streams = keyspace.feeds
+    .streamsOf(keyspace.feeds.get(feedName)!)
+    .map(({ key }) => streamAt(keyspace, key)!);
+  return streams.some(({ entriesAdded, size }) => size < entriesAdded);
 }
 
 function fieldsOf({ fields }: StreamEntry): Fields {

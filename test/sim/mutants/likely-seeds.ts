@@ -76,7 +76,7 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   "stranded-at-old-leader": 2,
   "takeover-keeps-fence": 3,
   "tier-moves-dead-value": 9,
-  "tier-without-checksum": 9,
+  "tier-without-checksum": 17,
   "timeout-despite-progress": 4,
   "two-membership-changes": 4,
   "vanished-address-kept": 9,

@@ -65,7 +65,9 @@ long(scenarioFrom(releasedCommits.level18))(
     for (const node of nodes) {
       await Promise.all([countThroughBoth(), upgrade(node)]);
       await until("its leadership", async () => {
-        await node.ask("RAFT.TIMEOUT_NOW");
+        // A node that lacks entries cannot win, and its campaigns would keep the others from electing a leader that sends them.
+        const indexes = await Promise.all([node, ...nodes].map((each) => each.field("current_index")));
+        if (Number(indexes[0]) === Math.max(...indexes.map(Number))) await node.ask("RAFT.TIMEOUT_NOW");
         return (await node.field("role")) === "leader";
       });
       await countThroughBoth();

@@ -509,8 +509,8 @@ export class Server implements ServerPort, ClientHost {
   }
 
   /** As `adopt`, within `maxclients` and protected mode. Returns the error reply if these refuse the connection. */
-  admit(socket: ClientSocket): Client | string {
-    return this.#acceptor.admit(socket, false);
+  admit(socket: ClientSocket, mayBeNode: boolean = false): Client | string {
+    return this.#acceptor.admit(socket, mayBeNode);
   }
 
   /** Bytes of a client have arrived; `chunk` is the client's from now on. */

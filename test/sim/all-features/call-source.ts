@@ -140,7 +140,8 @@ export class CallSource {
     const draw = this.#drawerOfCalls(random);
     return () => {
       const args = draw();
-      const places = prefix === "" ? [] : keysOf(commandOf(args), args);
+      const command = commandOf(args);
+      const places = prefix === "" ? [] : keysOf(command, command.beforeLogging?.(args) ?? args);
       return args.map((arg, at) => (places.includes(at) ? prefix + arg : arg));
     };
   }

@@ -177,6 +177,11 @@ export class Client {
       this.#audience.world.time.after(this.#pace.below(withinMs), act);
   }
 
+  /** As in `VirtualClient`. */
+  stopReading(): () => void {
+    return this.#socket.stopReading();
+  }
+
   leave(): void {
     if (this.#connection.endedMs < Infinity) return;
     this.#connection.hasLeft = true;

@@ -5,6 +5,12 @@ const script = "return(redis.call('exists',KEYS[1]))";
 const sha = new Bun.CryptoHasher("sha1").update(script).digest("hex");
 
 /** `KEY` stands for one of the clients' keys. */
+export const scriptConversations: readonly (readonly string[])[] = [
+  [`SCRIPT LOAD ${script} -> ^${sha}$`, `SCRIPT EXISTS ${sha} -> ^\\[[01]\\]$`, "FUNCTION LIST -> ^\\["],
+  [`EVAL_RO ${script} 1 KEY -> ^[01]$`, `EVALSHA_RO ${sha} 1 KEY -> ^[01]$|^-NOSCRIPT`],
+  [`EVALSHA ${sha} 1 KEY -> ^[01]$|^-NOSCRIPT`],
+];
+
 export const conversations: readonly (readonly string[])[] = [
   ["INFO everything -> ^# Server", "INFO commandstats errorstats -> # Commandstats"],
   ["CLIENT LIST -> cmd=client\\|list", "CLIENT LIST TYPE pubsub -> ^$|flags=P"],
@@ -24,8 +30,8 @@ export const conversations: readonly (readonly string[])[] = [
     ...["MULTI -> ^OK$", "ECHO one -> ^QUEUED$", "EXISTS KEY -> ^QUEUED$", "CLIENT SETNAME tool -> ^QUEUED$"],
     ...["CLIENT GETNAME -> ^QUEUED$", "EXEC -> ^\\[one, [01], OK, tool\\]$"],
   ],
-  [`SCRIPT LOAD ${script} -> ^${sha}$`, `SCRIPT EXISTS ${sha} -> ^\\[[01]\\]$`, "FUNCTION LIST -> ^\\["],
-  [`EVAL_RO ${script} 1 KEY -> ^[01]$`, `EVALSHA_RO ${sha} 1 KEY -> ^[01]$|^-NOSCRIPT`],
+  ...scriptConversations,
+  ["HOTKEYS START METRICS 2 CPU NET -> ^OK$|^-ERR", "HOTKEYS GET -> "],
   ["XREAD BLOCK 20 STREAMS tool:a tool:b $ $ -> ^\\(nil\\)$"],
   ["SORT_RO KEY BY weight:* GET # GET value:* -> ^\\[|^-WRONGTYPE|^-ERR BY option of SORT denied"],
 ];

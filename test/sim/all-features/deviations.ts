@@ -21,6 +21,7 @@ import { type Connection, errorOf, type Operation, signaturesOf, timeoutMsOf } f
  *   no cluster    the node has lost its disk, and has not joined again
  *   revocation    the clients' user is deleted
  *   pause         CLIENT PAUSE is in force on the process
+ *   client limit  `maxclients` or a limit for the buffers of clients is low on the process
  *   unblock, kill an operator sends CLIENT UNBLOCK or CLIENT KILL for the connection
  */
 export type CauseKind =
@@ -40,6 +41,7 @@ export type CauseKind =
   | "no cluster"
   | "revocation"
   | "pause"
+  | "client limit"
   | "unblock"
   | "kill";
 
@@ -238,6 +240,11 @@ const asInRedis: readonly Row[] = [
     deviation: "closed connection",
     cause: "CLIENT KILL.",
     holds: ({ connection, had }) => had("kill", connection.name),
+  },
+  {
+    deviation: "closed connection",
+    cause: "The client exceeds `maxclients`, `maxmemory-clients` or the limit of one of its buffers.",
+    holds: ({ connection, had }) => had("client limit", connection.target),
   },
   {
     deviation: "error",

@@ -5,7 +5,9 @@ import { featureLevel } from "../../../src/base/version.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
 import { successiveFaults, ToleratedFaults, toleratedKinds } from "../gateways/tolerated-faults.ts";
+import { randomStream } from "../random-stream.ts";
 import { observerOfSteps } from "../world/step-observer.ts";
+import { clientLimits } from "./client-limits.ts";
 import { beginCause, beginRestart, type FaultContext, isUp, recordFault, rush } from "./fault-context.ts";
 import { outlastFaults } from "./lasting.ts";
 import { operatorTools } from "./operator-tools.ts";
@@ -19,11 +21,13 @@ const restLimitMs = 60_000;
 
 export class Faults {
   readonly #context: FaultContext;
+  readonly #seed: number;
   #isStriking = true;
   #runningCount = 0;
 
   constructor(context: FaultContext) {
     this.#context = context;
+    this.#seed = context.random.uint32();
   }
 
   /** Resolves when all faults are over. */
@@ -31,7 +35,7 @@ export class Faults {
     const { plan, world } = this.#context;
     const { shards, whole } = world;
     this.#followNodes();
-    for (const family of [...repeatedFaults, ...operatorTools]) {
+    for (const family of [...repeatedFaults, ...operatorTools, ...clientLimits]) {
       const context =
         family.applies?.(this.#context) === false ? null : this.#draw(family.name, family.percent);
       if (context !== null) runSteps(whole, this.#repeat(family, context));
@@ -67,7 +71,7 @@ export class Faults {
 
   /** Null if the seed leaves that family out. */
   #draw(name: string, percent: number, kind = name): FaultContext | null {
-    const random = new SeededRandom(this.#context.random.uint32());
+    const random = randomStream(this.#seed, name);
     return this.#context.audience.parts.draws(random, name, percent, kind)
       ? { ...this.#context, random }
       : null;

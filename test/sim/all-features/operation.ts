@@ -101,7 +101,8 @@ export function isOnData({ kind }: Operation): boolean {
   return kind === "command" || kind === "transaction";
 }
 
-export function keysIn(args: Args): string[] {
+export function keysIn(given: Args): string[] {
+  const args = commandOf(given).beforeLogging?.(given) ?? given;
   return keysOf(commandOf(args), args).map((at) => args[at]);
 }
 

@@ -5,7 +5,13 @@ import { runningQueriesMax } from "../../../src/node/replica/open-queries.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
 import { runSteps, type Steps } from "../gateways/steps.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
-import { conversations, conversationsWithNodes, largeConversations, query } from "./conversations.ts";
+import {
+  conversations,
+  conversationsWithNodes,
+  largeConversations,
+  query,
+  scriptConversations,
+} from "./conversations.ts";
 import { isDeviating } from "./deviations.ts";
 import { aWhile, beginCause, type FaultContext, recordFault } from "./fault-context.ts";
 import { brief } from "./operation.ts";
@@ -27,6 +33,8 @@ export const operatorTools: readonly Family[] = [
 
 /** With so much left, a process has memory for one large request or reply, or for a few. */
 const scarceMegabytes = [22, 23, 24, 26, 30];
+/** After this time, a server takes a client that does not read for stalled. */
+const stalledMs = 1000;
 const monitorLine = /^\d+\.\d{6} \[/;
 
 function* inspect(context: FaultContext): Steps {
@@ -48,9 +56,11 @@ function* inspect(context: FaultContext): Steps {
   tool.socket.close();
 }
 
-function* sendLargeRequests(context: FaultContext): Steps {
-  const { audience, random, world } = context;
-  const target = pick(random, audience.targets());
+export function* sendLargeRequests(
+  context: FaultContext,
+  target = pick(context.random, context.audience.targets()),
+): Steps {
+  const { random, world } = context;
   const hosts = [...world.gateways, ...world.whole.machines].filter(({ name }) => name === target);
   const end =
     undoesOperations(context) && chance(random, 60) ? beginShortage(context, hosts, scarceMegabytes) : null;
@@ -85,12 +95,18 @@ function* converseAtOnce(context: FaultContext, target: string, all: readonly (r
   let openCount = all.length;
   function* converse(lines: readonly string[]): Steps {
     const tool = new Tool(context, target);
+    if (chance(random, 30)) runSteps(world.whole, readLate(tool, aWhile(context)));
     yield* tool.send(lines, key);
     tool.socket.close();
     openCount--;
   }
   for (const lines of all) runSteps(world.whole, converse(lines));
   yield () => openCount === 0;
+}
+
+function* readLate({ socket }: Tool, delayMs: number): Steps {
+  yield () => socket.wasConnected || socket.isOver;
+  yield* endAfter(delayMs + stalledMs, socket.stopReading());
 }
 
 /** CLIENT UNBLOCK or CLIENT KILL, for a client that waits for a reply. */
@@ -123,6 +139,7 @@ function* pauseClients(context: FaultContext): Steps {
   const end = beginCause(context, "pause", [{ name: target }]);
   const tool = new Tool(context, target);
   yield* tool.send([`CLIENT PAUSE ${forMs} ${mode} -> ^OK$`]);
+  runSteps(context.world.whole, converseAtOnce(context, target, [pick(random, scriptConversations)]));
   yield random.below(2 * forMs);
   yield* tool.send(["CLIENT UNPAUSE -> ^OK$"]);
   tool.socket.close();

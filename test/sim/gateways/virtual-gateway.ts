@@ -23,6 +23,7 @@ export class VirtualGateway {
   readonly name: string;
   /** As of a `VirtualMachine`. The process itself takes none. */
   readonly memory = { limitBytes: Infinity, otherBytes: 0 };
+  config: Config;
   serving: GatewayAssembly;
   /** Runs a callback as the current process. */
   run: Station["run"];
@@ -54,7 +55,7 @@ export class VirtualGateway {
     };
     this.run = run;
     const station: Station = { name, busyMs: 0, run };
-    const config = new Config();
+    const config = (this.config = new Config());
     loadSettings(config, { role: "gateway", ...settings });
     const error = applyRole(config) ?? applyStandalone(config);
     assert(error === null, `the options of a gateway to be accepted: ${error}`);
@@ -72,7 +73,7 @@ export class VirtualGateway {
       events: { changed: () => undefined, ended: () => this.kill() },
     });
     network.switchOn(name);
-    network.listen(station, (end) => adopt(this.serving.server, end));
+    network.listen(station, (end) => adopt(this.serving.server, config, end));
     this.serving.start();
   }
 

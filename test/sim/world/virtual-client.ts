@@ -2,6 +2,7 @@
 // connection was lost with some of them open.
 
 import type { Connection } from "../../../src/peer/connection.ts";
+import { errors } from "../../../src/resp/errors.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
 import { plainStation, type VirtualNetwork } from "./virtual-network.ts";
@@ -91,6 +92,13 @@ export class VirtualClient {
     return true;
   }
 
+  /** Leaves what arrives in the network, until the returned function is called. */
+  stopReading(): () => void {
+    const connection = this.#connection;
+    connection?.setReading(false);
+    return () => connection?.setReading(true);
+  }
+
   close(): void {
     this.hasLeft = !this.#isOver;
     this.#connection?.close();
@@ -119,6 +127,8 @@ export class VirtualClient {
     if (this.#isOver) return this.onLateBytes?.();
     this.#parser.push(new Uint8Array(chunk));
     for (let reply = this.#parser.next(); reply !== null && !this.#isOver; reply = this.#parser.next()) {
+      // This error is no reply to a command, and the server closes the connection after it.
+      if (reply.kind === "error" && reply.text === errors.maxClients) continue;
       if (this.listener !== null) {
         this.listener(reply);
         continue;

@@ -29,7 +29,7 @@ export function plainStation(name: string, isClient = false): Station {
 }
 
 /** Takes over the server's end of a new connection. */
-export type Accept = (end: VirtualEnd) => EndHandlers;
+export type Accept = (end: VirtualEnd) => EndHandlers | null;
 
 /** Sees every frame that one node sends another; `frame` is valid during the call. */
 export type FrameTap = (from: string, to: string, frame: Uint8Array) => void;
@@ -504,6 +504,11 @@ export class VirtualNetwork {
       ended: () => end.end(),
       closed: () => handlers.closed(),
     };
-    return { remoteAddress: end.other.host, write: (bytes) => end.write(bytes), close: () => end.end() };
+    return {
+      remoteAddress: end.other.host,
+      write: (bytes) => end.write(bytes),
+      close: () => end.end(),
+      setReading: (isReading) => (isReading ? end.resume() : end.pause()),
+    };
   }
 }

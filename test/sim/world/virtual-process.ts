@@ -175,7 +175,7 @@ export class VirtualProcess implements Station {
   start(): void {
     this.run(() => {
       const { network, isForPeersOnly } = this.#options;
-      network.listen(this, (end) => adopt(this.server, end), isForPeersOnly);
+      network.listen(this, (end) => adopt(this.server, this.config, end), isForPeersOnly);
       // As `Server.listen` does.
       this.server.messaging.source.trackingChanged();
       this.node.life.start((error) => error === null || this.#exitWith(error));
@@ -316,8 +316,8 @@ export class VirtualProcess implements Station {
 }
 
 /** Makes a new connection a client of `server`. */
-export function adopt(server: Server, end: VirtualEnd): EndHandlers {
-  const client = server.adopt({
+export function adopt(server: Server, config: Config, end: VirtualEnd): EndHandlers | null {
+  const socket = {
     remoteAddress: end.other.ipAddress ?? end.other.host,
     remotePort: 1,
     localAddress: end.host,
@@ -326,7 +326,14 @@ export function adopt(server: Server, end: VirtualEnd): EndHandlers {
     end: () => end.end(),
     pause: () => end.pause(),
     resume: () => end.resume(),
-  });
+  };
+  // Protected mode would refuse all machines, so admission applies only where it is switched off.
+  const client = config.get("protected-mode") ? server.adopt(socket) : server.admit(socket, true);
+  if (typeof client === "string") {
+    end.write(Buffer.from(`-${client}\r\n`));
+    end.end();
+    return null;
+  }
   return {
     data: (chunk) => client.connection.received(chunk),
     drain: () => client.connection.drained(),

@@ -291,6 +291,7 @@ export class Server implements ServerPort, ClientHost {
         status,
         history: this.#history.fields,
         figures: () => this.#figures(),
+        memoryUsage: () => this.#memoryUsage(),
         nodes: () => cluster.slots(link),
         gateways: () =>
           this.#options.node?.gatewayFields()?.concat(this.access.refusedGateways.fields) ?? null,

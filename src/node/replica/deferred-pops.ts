@@ -227,9 +227,7 @@ export class DeferredPops {
     const { requester } = request;
     this.#new.delete(pop);
     const startMs = clock.monotonicMs();
-    const { revision } = stateMachine.keyspace;
     pop.waiterId = reads.run(request, clock.wallMs());
-    assert(stateMachine.keyspace.revision === revision, "a pop that is not logged to change nothing");
     request.tookMs = clock.monotonicMs() - startMs;
     if (pop.waiterId === 0) {
       this.#remove(requester);
@@ -275,7 +273,8 @@ export class DeferredPops {
         this.#blockedEarly.add(request.requester);
       } else request.requester.open.remove(request);
       request.isDeferred = false;
-      intake.addWrite(request);
+      const isAdded = intake.addWrite(request);
+      assert(isAdded, "no read to be open before a deferred pop");
       wake();
     }
     this.#passesLeft = passingWritesMax;

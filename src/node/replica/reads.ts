@@ -359,7 +359,11 @@ export class Reads {
     options.nowMs = request.command.waits?.(request.args) === true ? this.#time.nowMs() : nowMs;
     options.noTouch = noTouch;
     options.user = userId;
-    return this.#stateMachine.read(request, reply, options);
+    const { keyspace } = this.#stateMachine;
+    const { revision } = keyspace;
+    const waiterId = this.#stateMachine.read(request, reply, options);
+    assert(keyspace.revision === revision, "a command that is not logged to change nothing");
+    return waiterId;
   }
 
   /** This node no longer leads: all reads are handed back to their requesters, and rounds start over. */

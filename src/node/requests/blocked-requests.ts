@@ -1,6 +1,7 @@
 // Requests of this node's clients that wait for a key, by their number in the state (keyspace/waiters.ts). What becomes of them
 // the state machine decides, alike on all nodes; here the answer finds its way to the client.
 
+import { assert } from "../../base/assert.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { ownWrite } from "../../engine/requests/own-call.ts";
 import { integerReply } from "../../engine/slots/encoded-replies.ts";
@@ -61,6 +62,7 @@ export class BlockedRequests implements WaitingAnswers {
 
   /** `request` waits as number `waiterId`; it stays open. */
   add(waiterId: number, request: Request): void {
+    assert(!this.#waiterIds.has(request.requester), "a requester to have one blocked command at most");
     request.requester.open.put(request, waiterId > 0 ? "batch" : "reads");
     request.keepOnlyStrings();
     this.#requests.set(waiterId, request);

@@ -6,6 +6,7 @@
 // A requester's reads are in one of two lanes at a time, in the batch or in rounds (`read-queue.ts`), never split such
 // that a later one could be answered first.
 
+import { assert } from "../../base/assert.ts";
 import { recordHeaderBytes } from "../../storage/log/record.ts";
 import { commandsPerEntryMax } from "../../engine/waiting/waiter-ids.ts";
 import type { Allowance } from "../../engine/limits/allowance.ts";
@@ -91,6 +92,7 @@ export class Intake {
   /** Takes a write; false when an older read of the requester is under way in a round, which it must not overtake. */
   addWrite(request: Request): boolean {
     const { requester } = request;
+    assert(request.lane === null, "a write to be submitted again only after it has been handed back");
     if (requester.open.readCount > 0 && !this.#moveReads(requester)) return false;
     requester.open.put(request, "batch");
     const bytesMax = Math.min(batchBytesMax, this.batchBytesLimit);
@@ -105,6 +107,7 @@ export class Intake {
 
   addRead(request: Request): void {
     const { requester } = request;
+    assert(request.lane === null, "a read to be submitted again only after it has been handed back");
     if (requester.open.hasBatched && requester.open.readCount === 0 && this.#batch.length > 0) {
       requester.open.put(request, "batch");
       this.#batch.push(request);

@@ -17,7 +17,7 @@ import { raftSections } from "./info-raft.ts";
 import { replicationFields, type StreamFigures } from "./info-replication.ts";
 import { type Field, renderSections, type Section, selectSections } from "./info-section.ts";
 import type { MachineFigures } from "./machine.ts";
-import { memoryUsage } from "./memory-usage.ts";
+import type { MemoryUsage } from "./memory-usage.ts";
 import type { Messaging } from "../messaging/messaging.ts";
 import type { Statistics } from "./statistics.ts";
 import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
@@ -85,6 +85,7 @@ export interface InfoSources {
   readonly statistics: Statistics;
   readonly status: StatusSource;
   readonly figures: () => ServerFigures;
+  readonly memoryUsage: () => MemoryUsage;
   readonly history: readonly Field[];
   /** The members, with their addresses for the client that asks. */
   readonly nodes: () => readonly ClusterNodeView[];
@@ -115,7 +116,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     section("Server", "default", () => server(figures())),
     section("Clients", "default", () => clients(figures())),
     section("Memory", "default", () => [
-      ...memory(figures(), statistics, raft().log.mappedBytes),
+      ...memory(figures(), statistics, sources.memoryUsage()),
       ...(raft().loading === null ? scriptMemory(keys()) : []),
     ]),
     section("Persistence", "default", () => persistence(raft(), figures())),
@@ -221,9 +222,9 @@ function clients(figures: ServerFigures): readonly Field[] {
 }
 
 /** Tools subtract the `mem_` fields that are 0 here from `used_memory`, which has no part that `maxmemory` does not limit. */
-function memory(figures: ServerFigures, statistics: Statistics, mappedBytes: number): readonly Field[] {
+function memory(figures: ServerFigures, statistics: Statistics, usage: MemoryUsage): readonly Field[] {
   const used = figures.usedMemoryBytes;
-  const { used: processBytes, rss } = memoryUsage(mappedBytes);
+  const { used: processBytes, rss } = usage;
   statistics.noteMemory(used, processBytes);
   const peak = statistics.peakMemoryBytes;
   const total = totalmem();

@@ -100,11 +100,10 @@ export class Checker {
     for (const cursor of this.#cursors.values()) this.#checkEnd(cursor);
     for (const write of this.#taken) this.#checkTaken(write);
     const hasShards = keyspaces.length > 1;
-    const hasMigrations = this.#run.causes.had("migration", [0, Infinity]);
     for (const connection of connections) {
       checkMessages(connection, { ...this.#run, hasShards, published: this.#published });
       if (connection.endedMs >= this.#run.endMs) checkInvalidations(connection, this.#specification);
-      checkNotifications(connection, { ...this.#run, hasMigrations, notified: this.#notified });
+      checkNotifications(connection, { ...this.#run, notified: this.#notified });
       checkRevocations(connection, { ...this.#run, published: this.#published });
       this.#checkClosing(connection);
     }
@@ -196,7 +195,7 @@ export class Checker {
     if (operation !== null) this.#runOperation(write);
     const causedMs = operation?.sentMs ?? execution.atMs;
     for (const [channel, event] of this.#specification.notified)
-      this.#notified.push({ channel, event, causedMs });
+      this.#notified.push({ channel, event, causedMs, hasTransferred: execution.hasTransferred === true });
   }
 
   #runOperation(write: Write): void {

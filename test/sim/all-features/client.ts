@@ -79,11 +79,14 @@ const specialties = [
   ["watch"],
   ["pop", "command"],
   ["pop", "publish"],
+  ["scripts", "command"],
 ] as const;
+type Action = (typeof actions)[number] | (typeof specialties)[number][number];
 /** Stale reads show only if reads follow the writes of other clients closely. */
 const readerMixes = [["read"], ["read", "read", "command"]] as const;
 const openCountMax = 24;
 const rushCount = 4;
+const pipelinedScriptCount = 20;
 
 export class Client {
   readonly name: string;
@@ -95,7 +98,7 @@ export class Client {
   readonly #pace: SeededRandom;
   readonly #nextCall: () => Args;
   /** Its own mix, in which an action may be missing or repeated. */
-  readonly #actions: readonly (typeof actions)[number][];
+  readonly #actions: readonly Action[];
   readonly #burstMax: number;
   readonly #pauseMsMax: number;
   /** In percent: how often it waits for its replies, and how often it disconnects while it is blocked. */
@@ -283,12 +286,13 @@ export class Client {
     if (this.#pop !== null) this.#send("command", [this.#pop]);
   }
 
-  #do(action: (typeof actions)[number]): void {
+  #do(action: Action): void {
     if (action === "command") this.#send("command", [this.#nextCall()]);
     else if (action === "read") this.#send("command", [this.#nextRead()]);
     else if (action === "pop") this.#sendPop();
     else if (action === "publish") this.#send("command", [this.#publish()]);
     else if (action === "script") this.#send("command", [this.#script(false)]);
+    else if (action === "scripts") this.#sendScripts();
     else if (action === "subscribe") this.#changeSubscription();
     else if (action === "select") this.#select();
     else if (action === "watch" && this.#watch === null) this.#sendWatch();
@@ -332,6 +336,22 @@ export class Client {
     const random = this.#random;
     const form = { declaresKeys: chance(random, 70), loops: chance(random, 5), isInTransaction };
     return this.#audience.source.script(this.#innerCalls("noscript"), form);
+  }
+
+  /** A long pipeline of short scripts, as a rate limiter sends. */
+  #sendScripts(): void {
+    if (this.#open.length > 0 || chance(this.#random, 60)) return;
+    for (let left = pipelinedScriptCount; left > 0; left--) {
+      const form = {
+        declaresKeys: chance(this.#random, 97),
+        loops: chance(this.#random, 1),
+        isInTransaction: false,
+      };
+      const [call] = this.#innerCalls("noscript");
+      this.#send("command", [
+        this.#audience.source.script([chance(this.#random, 5) ? this.#publish() : call], form),
+      ]);
+    }
   }
 
   #innerCalls(excludedFlag: string): Args[] {

@@ -12,7 +12,9 @@ export const scriptConversations: readonly (readonly string[])[] = [
 ];
 
 export const conversations: readonly (readonly string[])[] = [
-  ["INFO everything -> ^# Server", "INFO commandstats errorstats -> # Commandstats"],
+  // The sections Server, CPU and Gateway have figures of the real process, with which a seed would not repeat.
+  ["INFO clients memory persistence stats replication cluster keyspace -> ^# Clients"],
+  ["INFO commandstats errorstats latencystats -> # Commandstats"],
   ["CLIENT LIST -> cmd=client\\|list", "CLIENT LIST TYPE pubsub -> ^$|flags=P"],
   ["CLIENT KILL USER nobody -> ^-ERR No such user", "CLIENT INFO -> ^id="],
   ["CONFIG GET * -> maxmemory", "CONFIG GET port maxmemory -> ^\\[\\w+, \\d+, \\w+, \\d+\\]$"],
@@ -31,7 +33,8 @@ export const conversations: readonly (readonly string[])[] = [
     ...["CLIENT GETNAME -> ^QUEUED$", "EXEC -> ^\\[one, [01], OK, tool\\]$"],
   ],
   ...scriptConversations,
-  ["HOTKEYS START METRICS 2 CPU NET -> ^OK$|^-ERR", "HOTKEYS GET -> "],
+  ["HOTKEYS START METRICS 2 CPU NET -> ^OK$|^-ERR"],
+  ["TS.QUERYINDEX a=b -> ^\\[\\]$"],
   ["XREAD BLOCK 20 STREAMS tool:a tool:b $ $ -> ^\\(nil\\)$"],
   ["SORT_RO KEY BY weight:* GET # GET value:* -> ^\\[|^-WRONGTYPE|^-ERR BY option of SORT denied"],
 ];

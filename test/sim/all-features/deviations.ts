@@ -66,6 +66,7 @@ export const deviations = {
   "lost element": "no element, although its blocked pop has taken one",
   message: "a message from before its `SUBSCRIBE`, or not the last ones before its `UNSUBSCRIBE`",
   "overtaken message": "a message after a later one, or after a later change of subscriptions",
+  "overtaken notification": "a keyspace notification after a later one for the same key",
   "message out of place": "a message before or after its place among the replies",
   "missed message": "no message, although it has subscribed",
 } as const;
@@ -84,6 +85,8 @@ interface Scene {
   readonly isLossUnnoticed: boolean;
   /** Whether the operation has taken as long as a process waits to catch up with the leader. */
   readonly hasWaited: boolean;
+  /** A command has run with the key on another shard than the key's own. */
+  readonly hasTransferred: boolean;
   /** Since the connection has logged in. */
   readonly wasUserDeleted: boolean;
 }
@@ -202,6 +205,12 @@ export const acceptedDeviations: readonly Row[] = [
     cause:
       "The subscriber's shard has stopped answering, so that `PUBLISH` on another shard did not wait for it.",
     holds: ({ had }) => had("server"),
+  },
+  {
+    deviation: "overtaken notification",
+    cause:
+      "They come from different shards, because the key has migrated, or a command has transferred its value.",
+    holds: ({ had, hasTransferred }) => had("migration") || hasTransferred,
   },
   {
     deviation: "message out of place",
@@ -348,7 +357,12 @@ export class Causes {
   }
 
   /** Whether a row accepts a deviation of the connection within `[fromMs, toMs]`. */
-  explain(deviation: Deviation, of: Operation | Connection, [fromMs, toMs]: readonly number[]): boolean {
+  explain(
+    deviation: Deviation,
+    of: Operation | Connection,
+    [fromMs, toMs]: readonly number[],
+    hasTransferred = false,
+  ): boolean {
     const operation = "connection" in of ? of : null;
     const connection = operation?.connection ?? of;
     const { aftermathMs } = this.#times;
@@ -379,6 +393,7 @@ export class Causes {
       isPatient: this.#times.isPatient,
       isLossUnnoticed: fromMs <= noticedMs && !(connection.hasEndedInput === true && isSpared),
       wasUserDeleted,
+      hasTransferred,
       hasWaited: toMs - fromMs >= this.#times.catchUpMs,
     };
     const row = [...acceptedDeviations, ...asInRedis].find(

@@ -34,6 +34,8 @@ export interface Execution {
   readonly error: string | null | undefined;
   /** The command has had an effect, such as a new consumer, and then blocked. Its reply comes from a later state. */
   readonly hasBlocked?: boolean;
+  /** It has run on one shard with keys of others, so its notifications come from that shard. */
+  readonly hasTransferred?: boolean;
   /** For a step of a cross-shard pipeline: its transaction, and that together with the shard and the step's number there. */
   readonly id?: string;
   readonly step?: string;
@@ -213,8 +215,15 @@ export class LogReplay extends StateMachine {
     const { atMs, triedCount } = endings.get(this.keyspace.shard.id);
     const steps = this.#pipelines.get(id);
     const common = { kind: "write", atMs: this.#atMs, level: this.keyspace.level } as const;
+    const hasTransferred = endings.values().some(({ pieces, removed }) => pieces.length + removed.length > 0);
     if (steps === undefined)
-      this.#executions.push({ ...common, calls: checked, clockMsOf: () => atMs, error: null });
+      this.#executions.push({
+        ...common,
+        calls: checked,
+        clockMsOf: () => atMs,
+        error: null,
+        hasTransferred,
+      });
     const counts = new Map<string, number>();
     for (const step of steps ?? []) {
       const part = `${id} ${step.shardId}`;

@@ -19,6 +19,8 @@ export async function outlastFaults(context: FaultContext): Promise<void> {
   const check = new ProgressCheck(world, random, tags);
   const endMigration = beginCause(context, "migration", [{ name: "" }]);
   audience.isPaused = true;
+  // The nodes have to notice that an earlier shortage is over.
+  whole.run(context.causes.aftermathMs);
   if (shards.length > 1) for (const [at, tag] of tags.entries()) world.migrate(tag, at);
   endMigration();
   whole.runUntil("each shard has a leader", () => shards.every(({ leader }) => leader?.isWitness === false));

@@ -10,13 +10,13 @@ export interface Notified {
   readonly event: string;
   /** When its write was sent; for an expiry, when that took effect. */
   readonly causedMs: number;
+  /** As in `Execution`. */
+  readonly hasTransferred: boolean;
 }
 
 export interface NotifyingRun {
   /** In the order of the specification. */
   readonly notified: readonly Notified[];
-  /** The notifications of a key's former and new shard have no order. */
-  readonly hasMigrations: boolean;
   readonly causes: Causes;
   readonly endMs: number;
 }
@@ -39,8 +39,11 @@ export function checkNotifications(connection: Connection, run: NotifyingRun): v
     // The specification deletes the keys that a shard has evicted.
     const got = received.get(channel)?.map(([, event]) => (event === "evicted" ? "del" : event)) ?? [];
     const lists = [due.map(({ event }) => event), got, all.map(({ event }) => event)];
-    const [least, found, most] = run.hasMigrations ? lists.map((list) => list.toSorted()) : lists;
-    if (isWithin(least, found) && isWithin(found, most)) continue;
+    if (areNested(lists)) continue;
+    const hasTransferred = all.some((each) => each.hasTransferred);
+    const isComplete = areNested(lists.map((list) => list.toSorted()));
+    if (isComplete && run.causes.explain("overtaken notification", connection, [0, Infinity], hasTransferred))
+      continue;
     throw new Error(
       [
         `${name} on ${target} has got wrong notifications on ${JSON.stringify(channel)}`,
@@ -49,6 +52,10 @@ export function checkNotifications(connection: Connection, run: NotifyingRun): v
       ].join("\n  "),
     );
   }
+}
+
+function areNested([least, found, most]: readonly (readonly string[])[]): boolean {
+  return isWithin(least, found) && isWithin(found, most);
 }
 
 /** Whether `some` is a subsequence of `all`. */

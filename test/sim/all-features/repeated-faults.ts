@@ -15,8 +15,8 @@ export interface Family {
 
 const megabyte = 2 ** 20;
 const machineBytes = 512 * megabyte;
-const fillingBytes = 8000;
-const fillingsMax = 60;
+const fillingBytesMax = 30_000;
+const fillingsMax = 100;
 const stallsMs = [300, 1000, 2200, 2200];
 
 export const repeatedFaults: readonly Family[] = [
@@ -166,25 +166,25 @@ function* takeDiskSpace(context: FaultContext): Steps {
   recordFault(context, "disk-space-taken", machines, `(${leftBytes} bytes left)`);
   const ends = [beginCause(context, "disk", machines), beginCause(context, "server", machines)];
   for (const { disk } of machines) disk.capacityBytes = disk.usedBytes + leftBytes;
-  if (!context.audience.source.seesAllKeys && leftBytes < megabyte) yield* fillLog(context, machines[0]);
+  if (leftBytes < megabyte) yield* fillLog(context, machines[0]);
   yield aWhile(context);
   for (const { disk } of machines) disk.capacityBytes = Infinity;
   for (const end of ends) end();
 }
 
-/** The clients alone seldom use up the space that a log has reserved. */
-function* fillLog({ swarm, world }: FaultContext, { name }): Steps {
+/** The clients alone seldom use up the space that a log has reserved. Deletions are logged after other writes are refused. */
+function* fillLog({ swarm, world }: FaultContext, machine): Steps {
   const { time } = world.whole;
   const untilMs = time.nowMs + 3 * swarm.electionTimeoutMs;
-  const client = world.whole.connect(
-    world.shards.find(({ machines }) => machines.some((each) => each.name === name)).leader?.name ?? name,
-  );
-  // A transaction that leaves no data does not make the snapshots larger.
-  const calls = [["MULTI"], ["SET", "filling", "x".repeat(fillingBytes)], ["DEL", "filling"], ["EXEC"]];
+  const { leader = machine } = world.shards.find(({ machines }) => machines.includes(machine));
+  const client = world.whole.connect(leader.name);
+  const bytes = Math.min(fillingBytesMax, 10 * swarm.network.pipeBytes);
   let isRefused = false;
-  for (let left = fillingsMax; left > 0 && !isRefused && time.nowMs < untilMs; left--) {
-    for (const args of calls) client.send(args, (reply) => (isRefused ||= reply?.kind === "error"));
-    yield () => client.openCount === 0 || time.nowMs >= untilMs;
+  const isOver = () => isRefused || client.isOver || time.nowMs >= untilMs;
+  for (let left = fillingsMax; left > 0 && !isOver(); left--) {
+    const key = `{x}filling ${left}`.padEnd(bytes, ".");
+    client.send(["DEL", key], (reply) => (isRefused = reply?.kind === "error"));
+    yield () => client.openCount === 0 || isOver();
   }
   client.close();
 }

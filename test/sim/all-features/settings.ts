@@ -26,7 +26,7 @@ export const settings = {
   gateways: {
     shardCounts: [1, 1, 2, 3],
     gatewayCounts: [1, 2, 3],
-    percents: { ...forGateways, user: 40, revocation: 100, notifications: 50 },
+    percents: { ...forGateways, "large values": 10, user: 40, revocation: 100, notifications: 50 },
   },
   gatewayReads: {
     shardCounts: [1],
@@ -50,7 +50,14 @@ export const settings = {
   crossShard: {
     shardCounts: [2, 3],
     gatewayCounts: [0, 0, 1],
-    percents: { ...forShards, "cluster clients": 0, "feed workload": 30, pins: 50, notifications: 50 },
+    percents: {
+      ...forShards,
+      "cluster clients": 0,
+      "large values": 10,
+      "feed workload": 30,
+      pins: 50,
+      notifications: 50,
+    },
   },
   witnesses: {
     shardCounts: [1],

@@ -28,7 +28,8 @@ export class ReadIndexWatch {
   /** `follower` asks `leader`. */
   asked(follower: WatchedNode, leader: WatchedNode, { fields, body }: Frame): void {
     const question = decodeQuestion(fields, body.length);
-    if (typeof question === "string") return;
+    // A question may leave a full link only after its follower has given it up with its term.
+    if (typeof question === "string" || question.term < follower.member.raft.currentTerm) return;
     const { invariants, confirmations } = follower.cluster;
     this.#asked.set(keyOf(follower.name, leader.name, question.number), {
       follower,

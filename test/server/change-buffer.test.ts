@@ -19,3 +19,25 @@ test("a reader is told when more than 16 MB of changes have pushed out those tha
   };
   expect([isCompleteAfter(15), isCompleteAfter(16)]).toEqual([true, false]);
 });
+
+test("a reader that continues at another replica gets each event once, also one that has not moved the revision", () => {
+  const clock = { after: () => ({ cancel: () => undefined }), endOfTurn: (callback) => callback() };
+  const options = { clock, revision: () => 7, filledAfter: () => 0, readersChanged: () => undefined };
+  const [one, other] = ["one", "other"].map((runId) => new ChangeBuffer({ ...options, runId }));
+  let cursor = { bufferId: "one", count: 0, revision: 6 };
+  const heard = [];
+  const readFrom = (buffer) =>
+    buffer.read(cursor, (batch) => {
+      ({ cursor } = batch);
+      heard.push(...batch.changes.flatMap(({ texts }) => texts));
+    });
+  one.add(["rpush"]);
+  one.add(["first ltrim"], "logged");
+  readFrom(one);
+  other.add(["rpush"]);
+  readFrom(other);
+  other.add(["first ltrim"], "logged");
+  other.add(["second ltrim"], "logged");
+  readFrom(other);
+  expect(heard).toEqual(["rpush", "first ltrim", "second ltrim"]);
+});

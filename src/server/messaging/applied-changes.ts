@@ -75,9 +75,9 @@ export class AppliedChanges implements MessageSource {
       tracking,
       eventClasses: config.watch("notify-keyspace-events"),
       revision: () => options.cluster.keyspace?.revision ?? 0,
-      publish: (channel, message, isLogged, hasChanged) => {
-        this.publish(channel, message, isLogged ? "event" : "local-event");
-        this.shardChanges.notified(channel, message, isLogged && hasChanged);
+      publish: (channel, message, occasion) => {
+        this.publish(channel, message, occasion === "local" ? "local-event" : "event");
+        this.shardChanges.notified(channel, message, occasion);
       },
       eventsMissed: () => {
         if (config.get("notify-keyspace-events").size === 0) return;

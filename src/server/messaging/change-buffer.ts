@@ -1,7 +1,8 @@
 // The recent changes of this shard's keys, as this node has applied them, for the nodes of other shards that poll for them (RAFT.CHANGES).
 //
 // Each change has the keyspace's revision, which is the same on all replicas. So a reader whose node has died continues at another one,
-// and gets no change twice.
+// and gets no change twice. A logged event that has not moved the revision, such as that of an LTRIM which removes nothing, is numbered within
+// that revision. The cursor has the last such number behind the buffer's id, which readers only pass back.
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import { pollWaitMs } from "../../commands/raft/changes.ts";
@@ -22,12 +23,19 @@ export interface ChangeBufferOptions {
   readonly readersChanged: () => void;
 }
 
+/** Whether an event has moved the revision, and if not, whether all replicas have it. */
+export type Occasion = "change" | "logged" | "local";
+
 export interface Change {
   readonly revision: number;
+  /** Its place within the revision: 0 for a change, and Infinity for a local event. */
+  readonly rank: number;
   readonly texts: readonly string[];
   /** Of the write that has made it, if that was forwarded. */
   readonly origin: PassedFrom | null;
 }
+
+type Position = Pick<Change, "rank" | "revision">;
 
 /** A `ChangeBatch` before it is encoded. */
 export interface BufferedBatch extends Omit<ChangeBatch, "texts"> {
@@ -49,6 +57,8 @@ export class ChangeBuffer {
   #droppedCount = 0;
   /** Changes up to this revision may have been dropped. */
   #droppedRevision = 0;
+  /** The place of the last logged event that has not moved the revision. */
+  #ranked: Position = { revision: 0, rank: 0 };
   /** Each answers one poll. */
   readonly #waiting = new Set<() => void>();
   #lease: Timer | null = null;
@@ -62,14 +72,17 @@ export class ChangeBuffer {
     return this.#lease !== null;
   }
 
-  /** `hasRevision` is false for an event that has not moved the revision. It counts as later than all changes of that revision. */
-  add(texts: readonly string[], hasRevision = true, origin: PassedFrom | null = null): void {
-    this.#changes.push({ revision: this.#options.revision() + (hasRevision ? 0 : 0.5), texts, origin });
+  add(texts: readonly string[], occasion: Occasion = "change", origin: PassedFrom | null = null): void {
+    const revision = this.#options.revision();
+    if (occasion === "logged") this.#ranked = { revision, rank: this.#position.rank + 1 };
+    const rank = occasion === "change" ? 0 : occasion === "logged" ? this.#ranked.rank : Infinity;
+    this.#changes.push({ revision, rank, texts, origin });
     this.#sizeBytes += bytesOf(texts);
     if (this.#sizeBytes > sizeBytesMax) {
       const dropped = this.#changes.splice(0, Math.ceil(this.#changes.length / 2));
       this.#droppedCount += dropped.length;
-      this.#droppedRevision = dropped.at(-1)!.revision;
+      const last = dropped.at(-1)!;
+      this.#droppedRevision = last.revision + Number(last.rank > 0);
       for (const change of dropped) this.#sizeBytes -= bytesOf(change.texts);
     }
     this.#wakeSoon();
@@ -95,7 +108,7 @@ export class ChangeBuffer {
     };
     const timer = clock.after(pollWaitMs, answer);
     this.#waiting.add(answer);
-    if (cursor.bufferId !== runId || cursor.count !== this.#count)
+    if (cursor.bufferId.split(" ")[0] !== runId || cursor.count !== this.#count)
       clock.endOfTurn(() => this.#waiting.has(answer) && answer());
   }
 
@@ -110,15 +123,26 @@ export class ChangeBuffer {
     return this.#droppedCount + this.#changes.length;
   }
 
+  /** Of all that this node has applied. */
+  get #position(): Position {
+    const revision = this.#options.revision();
+    return revision === this.#ranked.revision ? this.#ranked : { revision, rank: 0 };
+  }
+
   #batchAfter({ bufferId, count, revision }: ChangeCursor): BufferedBatch {
     const { filledAfter, runId } = this.#options;
+    const [id, rank = "0"] = bufferId.split(" ");
+    const read = { revision, rank: Number(rank) };
+    const reached = isAfter(this.#position, read) ? this.#position : read;
     const keptAfter = Math.max(this.#droppedRevision, filledAfter?.() ?? Infinity);
-    const isComplete = bufferId === runId && count >= this.#droppedCount;
-    const unread = bufferId === "" ? [] : this.#changes.slice(isComplete ? count - this.#droppedCount : 0);
+    const isComplete = id === runId && count >= this.#droppedCount;
+    const unread = id === "" ? [] : this.#changes.slice(isComplete ? count - this.#droppedCount : 0);
+    const nextId = reached.rank === 0 ? runId : `${runId} ${reached.rank}`;
     return {
-      cursor: { bufferId: runId, count: this.#count, revision: Math.max(revision, this.#options.revision()) },
-      isComplete: isComplete || revision >= keptAfter,
-      changes: unread.filter((change) => change.revision > revision),
+      cursor: { bufferId: nextId, count: this.#count, revision: reached.revision },
+      // A buffer that begins within a revision may number its events differently.
+      isComplete: isComplete || revision > keptAfter || (revision === keptAfter && read.rank === 0),
+      changes: unread.filter((change) => isAfter(change, read)),
     };
   }
 
@@ -140,6 +164,10 @@ export class ChangeBuffer {
     this.#isWaking = true;
     this.#options.clock.endOfTurn(() => this.wake());
   }
+}
+
+function isAfter(one: Position, other: Position): boolean {
+  return one.revision > other.revision || (one.revision === other.revision && one.rank > other.rank);
 }
 
 function bytesOf(texts: readonly string[]): number {

@@ -9,7 +9,7 @@ import type {
   DetailObserver,
   KeyspaceObserver,
 } from "../../keyspace/keyspace-observer.ts";
-import type { ChangeBuffer } from "./change-buffer.ts";
+import type { ChangeBuffer, Occasion } from "./change-buffer.ts";
 import { eventsOf, eventsOfOverwrite } from "../../engine/key-events.ts";
 import type { OwnWrite } from "./own-writes.ts";
 import { publishSubkeyEvent, subkeyChannels } from "./subkey-events.ts";
@@ -22,8 +22,7 @@ export interface KeyWatchOptions {
   readonly eventClasses: () => ReadonlySet<string>;
   /** The keyspace's. */
   readonly revision: () => number;
-  /** `isLogged`: every node of the shard publishes the same. `hasChanged`: the running command has moved the revision. */
-  readonly publish: (channel: string, message: string, isLogged: boolean, hasChanged: boolean) => void;
+  readonly publish: (channel: string, message: string, occasion: Occasion) => void;
   /** Notifications that were due have not been published. */
   readonly eventsMissed: () => void;
   /** For the tracking clients of other shards. */
@@ -102,7 +101,7 @@ export class KeyWatch implements KeyspaceObserver, DetailObserver {
     // Keys expire and are evicted between commands too, which is nobody's doing.
     const isAsked = !isAutomatic(change, event);
     tracking.keyChanged(key, isAsked ? this.#write : null);
-    if (buffer.isRead) buffer.add([key], true, isAsked ? this.#origin : null);
+    if (buffer.isRead) buffer.add([key], "change", isAsked ? this.#origin : null);
     if (this.#overwrite !== "none") this.keyOverwritten(dbIndex, key, this.#overwrite === "other type");
     this.#overwrite = "none";
     eventsOf(change, event, this.#command, (eventClass, name) => {
@@ -165,6 +164,6 @@ export class KeyWatch implements KeyspaceObserver, DetailObserver {
 
   #publish(channel: string, message: string, isLogged: boolean): void {
     const { publish, revision } = this.#options;
-    publish(channel, message, isLogged, revision() > this.#revisionBefore);
+    publish(channel, message, !isLogged ? "local" : revision() > this.#revisionBefore ? "change" : "logged");
   }
 }

@@ -9,7 +9,7 @@ import type { FollowerMode, SubscriptionKind } from "../../engine/ports/client-p
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import { errors } from "../../resp/errors.ts";
-import { ChangeBuffer } from "./change-buffer.ts";
+import { ChangeBuffer, type Occasion } from "./change-buffer.ts";
 import { ChangePollers } from "./change-pollers.ts";
 import { markedKeysOf, plainBatchOf } from "./key-changes.ts";
 import type { MessageGaps } from "./message-gaps.ts";
@@ -102,10 +102,10 @@ export class ShardChanges implements ChangesPort {
   }
 
   /** Records a keyspace notification; also without a reader, since one may come from a node of this shard that has died. */
-  notified(channel: string, message: string, hasRevision: boolean): void {
+  notified(channel: string, message: string, occasion: Occasion): void {
     const { cluster } = this.#options;
     if (this.#events.isRead || (cluster.shards !== null && this.#followerMode() === "standalone"))
-      this.#events.add([channel, message], hasRevision);
+      this.#events.add([channel, message], occasion);
   }
 
   /** This node has not applied some entries, and so lacks their notifications. */

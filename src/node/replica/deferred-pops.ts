@@ -203,7 +203,8 @@ export class DeferredPops {
     this.#pops.set(requester, pop);
     this.#new.add(pop);
     const isLong = origin !== null && (timeoutMsOf(request) ?? 0) > forwardedTimeoutMsMax;
-    if (isLong || this.#keys.size > keysMax) this.#passesLeft = 0;
+    // Another write could exceed `maxmemory`, and the blocked pop would then be refused when it is logged.
+    if (isLong || needsMemory(request) || this.#keys.size > keysMax) this.#passesLeft = 0;
     else for (const key of keys) this.#keys.add(key);
   }
 

@@ -43,6 +43,16 @@ function cluster({ settings = {}, ...options } = {}) {
   };
 }
 
+test("a blocked move stays blocked when it is logged while the data exceed maxmemory", () => {
+  const { blocked, leader, world } = cluster();
+  const writer = world.talk(leader, "CONFIG SET maxmemory 3mb");
+  const worker = blocked(leader, "BLMOVE l m LEFT RIGHT 0");
+  writer.ask("SETRANGE large 4000000 x");
+  writer.ask("DEL l");
+  writer.ask("DEL large", "RPUSH l job");
+  expect(worker.ask()).toEqual(["job"]);
+});
+
 const emptyReplies = {
   "LPOP l": nil,
   "RPOP l 2": nil,

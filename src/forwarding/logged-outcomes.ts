@@ -130,7 +130,10 @@ export class LoggedOutcomes {
       else if (isTooLarge) executed.term = 0;
       else if (client.seenCount === 0 && executed.waiterId === 0 && !awaitsLeader(executed.request, reply))
         this.#clients.answerOldest(client, reply);
-      else executed.reply = lastingCopyOf(asBytes(reply));
+      else {
+        executed.reply = lastingCopyOf(asBytes(reply));
+        if (!startsWith(reply, "-")) client.requester.applied?.(executed.request);
+      }
     }
     reply.clear();
   }

@@ -64,6 +64,8 @@ export interface Requester {
   answered(request: Request): void;
   /** `request` waits for a key, as number `waiterId` in the state; `answered` or `takeBack` comes some time. A deferred pop is reported again once it is logged. */
   waits?(request: Request, waiterId: number): void;
+  /** This node has applied the forwarded `request` without an error, but the answer comes later. */
+  applied?(request: Request): void;
   /** As `Continuation.leave`, right before `answered` or `answeredByLeader`. */
   keep?(remainder: Remainder): void;
   /** `request` was certainly not executed, and has no reply: dispatch it again, before any newer input. */

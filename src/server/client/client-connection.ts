@@ -172,7 +172,7 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     // Thousands of requests may be answered in one turn, so the output limit is checked now, and not only at the flush.
     this.messageWritten();
     this.#endedInput?.replied();
-    if (this.#inputWaits) this.#host.processLater(this);
+    if (this.#inputWaits || this.#inputEnded) this.#host.processLater(this);
   }
 
   closeAfterReplies(): void {

@@ -347,6 +347,10 @@ export class Client implements ClientPort, QueueOwner, Requester {
     if (this.wait.popsForGoneClient) this.connection.abandon();
   }
 
+  applied(request: Request): void {
+    this.inbox.holdBehind(request);
+  }
+
   waits(request: Request): void {
     if (!this.wait.isForKeys) this.account.waits(request);
     this.wait.forKeys();

@@ -8,7 +8,7 @@ import type { InboxPort, TrackingOptions } from "../../engine/ports/client-port.
 import { keysTouched } from "../../engine/slots/ownership.ts";
 import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { ClientClass } from "../../config/option.ts";
-import type { Author, Request } from "../../engine/requests/request.ts";
+import { type Author, Request } from "../../engine/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Client } from "./client.ts";
 import type { ClientOutput } from "./client-output.ts";
@@ -37,7 +37,8 @@ export class Inbox implements InboxPort, TrackingClient {
   relaysAwaited = 0;
   #newestGroup: CommandGroup = "connection";
   readonly #client: Client;
-  #held: PushMessage[] = [];
+  /** Messages that wait, each behind the requests whose replies have to precede it. */
+  readonly #held: (PushMessage | Request)[] = [];
   readonly #out: ClientOutput;
   readonly #messaging: Messaging;
 
@@ -98,17 +99,30 @@ export class Inbox implements InboxPort, TrackingClient {
 
   send(message: PushMessage): void {
     // The replies of a transaction are being written, and one of them is still to come: the message must not appear between them.
-    if (!this.#client.mayWait) {
-      this.#held.push(message);
-      return;
-    }
+    if (!this.#client.mayWait || this.#held.length > 0) this.#held.push(message);
+    else this.#write(message);
+  }
+
+  #write(message: PushMessage): void {
     this.#out.appendMessage(message.encodedFor(this.#out.protocol));
     this.#client.connection.messageWritten();
   }
 
-  /** Sends the messages that were held while the replies of a transaction were written. */
-  release(): void {
-    for (const message of this.#held.splice(0)) this.send(message);
+  /** As in Redis, the messages of a write, and all later ones, follow its reply. */
+  holdBehind(request: Request): void {
+    if (this.subscriber.isActive) this.#held.push(request);
+  }
+
+  /** Sends the messages that no longer wait for the replies of a transaction, or for that to `ended`. */
+  release(ended: Request | null = null): void {
+    const held = this.#held;
+    if (held.length === 0) return;
+    const endedAt = ended === null ? -1 : held.indexOf(ended);
+    if (endedAt >= 0) held.splice(endedAt, 1);
+    if (!this.#client.mayWait) return;
+    const awaitedAt = held.findIndex((each) => each instanceof Request);
+    for (const each of held.splice(0, awaitedAt < 0 ? held.length : awaitedAt))
+      this.#write(each as PushMessage);
   }
 
   /** The memory of its subscriptions, here and in the replicated counts. O(subscriptions). */
@@ -205,6 +219,7 @@ export class Inbox implements InboxPort, TrackingClient {
 
   /** Its answer has been written; `isFromHere`: from this node's own state, as it is now. */
   answered(request: Request, isFromHere: boolean): void {
+    this.release(request);
     this.#messaging.send();
     if (this.tracking !== null) this.tracking.answered(request, isFromHere);
     if (this.tracking !== null && request.isWrite) this.#awaitInvalidations(request, isFromHere);
@@ -285,6 +300,7 @@ export class Inbox implements InboxPort, TrackingClient {
 
   /** The request was not executed, and will be dispatched again. */
   cameBack(request: Request): void {
+    this.release(request);
     if (this.tracking !== null) this.tracking.cameBack(request);
   }
 }

@@ -74,6 +74,10 @@ export class ShardQueue implements Requester {
     this.#queues.answered(sent, asBytes(encoded));
   }
 
+  applied(sent: Request): void {
+    this.#queues.applied(sent);
+  }
+
   waits(sent: Request): void {
     this.#queues.waits(sent);
   }

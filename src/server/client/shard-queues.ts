@@ -396,6 +396,11 @@ export class ShardQueues {
     this.#markForResend(place, false);
   }
 
+  applied(sent: Request): void {
+    const place = this.#placeOf.get(sent);
+    if (place?.asker === this.client) this.client.applied(place.request);
+  }
+
   waits(sent: Request): void {
     const place = this.#placeOf.get(sent);
     if (place === undefined) return;

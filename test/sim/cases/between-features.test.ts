@@ -200,6 +200,25 @@ test("XREADGROUP on several shards checks the group that it reads", () => {
   );
 });
 
+test.each([1, 2])(
+  "with %d shards, a follower's subscriber gets the reply to PUBLISH before the message",
+  (shards) => {
+    const { world, whole, leader } = worldOf({ shards });
+    const follower = world.shards[0].machines.find((machine) => machine !== leader);
+    const subscriber = whole.connect(follower.name);
+    subscriber.send(["HELLO", "3"], () => undefined);
+    subscriber.send(["SUBSCRIBE", "news"], null);
+    whole.run(100);
+    const kinds = [];
+    subscriber.listener = ({ kind }) => kinds.push(kind);
+    for (let count = 0; count < 30; count++) {
+      subscriber.send(["PUBLISH", "news", String(count)], null);
+      whole.run(50);
+    }
+    expect(kinds.join(" ")).toBe("integer push ".repeat(30).trim());
+  },
+);
+
 test("UNSUBSCRIBE does not pass the client's own message from another shard", () => {
   const { world, whole, leader } = worldOf({ shards: 2 });
   const subscriber = whole.connect(world.addGateway().name);

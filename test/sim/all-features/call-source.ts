@@ -197,8 +197,8 @@ export class CallSource {
     return [isShardChannel(channel) ? "SPUBLISH" : "PUBLISH", channel, `message ${++this.#uniqueCount}`];
   }
 
-  /** A script that runs `calls`, and then returns their replies unless it `loops`. */
-  script(calls: readonly Args[], { declaresKeys, isInTransaction, loops }): Args {
+  /** A script that runs `calls`, and then returns their replies unless it `loops`. Nodes learn how each `variant` behaves. */
+  script(calls: readonly Args[], { declaresKeys, isInTransaction, loops, variant = -1 }): Args {
     const number = ++this.#uniqueCount;
     // A node refuses a script that it has stopped shortly before.
     const end = loops && !this.isForUpgrade ? `local number = ${number} ${endlessLoop}` : "return replies";
@@ -207,6 +207,13 @@ export class CallSource {
     // With these flags, `maxmemory` refuses a whole operation or nothing of it, and a refusal commits nothing.
     const flags = `allow-cross-slot-keys${isInTransaction || this.#hasShards ? ",allow-oom" : ""}`;
     const head = this.meetsMaxmemory ? `#!lua flags=${flags}\n` : "";
-    return ["EVAL", `${head}${callsScript} ${end}`, String(keys.length), ...keys, ...encoded, String(number)];
+    return [
+      "EVAL",
+      `${head}${callsScript} ${end} -- ${variant}`,
+      String(keys.length),
+      ...keys,
+      ...encoded,
+      String(number),
+    ];
   }
 }

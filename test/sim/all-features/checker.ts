@@ -283,6 +283,8 @@ export class Checker {
 
   #checkClosing(connection: Connection): void {
     const { endedMs, hasLeft, name, operations, target } = connection;
+    if (connection.hasEndedInput === true && endedMs >= this.#run.endMs)
+      throw new Error(`${target} has not closed ${name}, which has ended its input`);
     if (hasLeft || endedMs === Infinity) return;
     const open = operations.filter(({ reply }) => reply === null);
     // As in Redis, the end of the input ends a command that may block.

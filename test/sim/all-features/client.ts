@@ -79,14 +79,12 @@ const specialties = [
   ["watch"],
   ["pop", "command"],
   ["pop", "publish"],
-  ["scripts", "command"],
 ] as const;
-type Action = (typeof actions)[number] | (typeof specialties)[number][number];
 /** Stale reads show only if reads follow the writes of other clients closely. */
 const readerMixes = [["read"], ["read", "read", "command"]] as const;
 const openCountMax = 24;
 const rushCount = 4;
-const pipelinedScriptCount = 20;
+const pipelinedScriptCount = 40;
 
 export class Client {
   readonly name: string;
@@ -98,7 +96,7 @@ export class Client {
   readonly #pace: SeededRandom;
   readonly #nextCall: () => Args;
   /** Its own mix, in which an action may be missing or repeated. */
-  readonly #actions: readonly Action[];
+  readonly #actions: readonly (typeof actions)[number][];
   readonly #burstMax: number;
   readonly #pauseMsMax: number;
   /** In percent: how often it waits for its replies, and how often it disconnects while it is blocked. */
@@ -286,13 +284,12 @@ export class Client {
     if (this.#pop !== null) this.#send("command", [this.#pop]);
   }
 
-  #do(action: Action): void {
+  #do(action: (typeof actions)[number]): void {
     if (action === "command") this.#send("command", [this.#nextCall()]);
     else if (action === "read") this.#send("command", [this.#nextRead()]);
     else if (action === "pop") this.#sendPop();
     else if (action === "publish") this.#send("command", [this.#publish()]);
     else if (action === "script") this.#send("command", [this.#script(false)]);
-    else if (action === "scripts") this.#sendScripts();
     else if (action === "subscribe") this.#changeSubscription();
     else if (action === "select") this.#select();
     else if (action === "watch" && this.#watch === null) this.#sendWatch();
@@ -339,18 +336,23 @@ export class Client {
   }
 
   /** A long pipeline of short scripts, as a rate limiter sends. */
-  #sendScripts(): void {
-    if (this.#open.length > 0 || chance(this.#random, 60)) return;
+  sendScripts(): void {
+    if (this.#open.length > 0 || this.#audience.isStopped) return;
+    const random = this.#random;
+    const variant = random.below(5);
     for (let left = pipelinedScriptCount; left > 0; left--) {
+      const calls = this.#innerCalls("noscript");
+      const call = calls.find((args) => keysIn(args).length === 1);
       const form = {
-        declaresKeys: chance(this.#random, 97),
-        loops: chance(this.#random, 1),
+        declaresKeys: chance(random, 99),
+        loops: chance(random, 1),
         isInTransaction: false,
+        variant,
       };
-      const [call] = this.#innerCalls("noscript");
-      this.#send("command", [
-        this.#audience.source.script([chance(this.#random, 5) ? this.#publish() : call], form),
-      ]);
+      if (call !== undefined)
+        this.#send("command", [
+          this.#audience.source.script(chance(random, 3) ? [call, this.#publish()] : [call], form),
+        ]);
     }
   }
 

@@ -206,7 +206,7 @@ export class LogReplay extends StateMachine {
   #commit(args, reply: string): void {
     const outcome = decoded({ reply }, readOutcome);
     if (outcome?.outcome !== "committed" || outcome.needs !== null) return;
-    const { endings, id } = readCommit(new TextReader(args, 2));
+    const { endings, gathered, id } = readCommit(new TextReader(args, 2));
     const checked = this.#prepared.get(id);
     // A COMMIT may be repeated.
     if (checked === null) return;
@@ -215,7 +215,7 @@ export class LogReplay extends StateMachine {
     const { atMs, triedCount } = endings.get(this.keyspace.shard.id);
     const steps = this.#pipelines.get(id);
     const common = { kind: "write", atMs: this.#atMs, level: this.keyspace.level } as const;
-    const hasTransferred = endings.values().some(({ pieces, removed }) => pieces.length + removed.length > 0);
+    const hasTransferred = gathered.length > 0;
     if (steps === undefined)
       this.#executions.push({
         ...common,

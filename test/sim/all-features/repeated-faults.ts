@@ -1,7 +1,7 @@
 // The faults and changes that may overlap with all others. A seed draws each family by itself, and then repeats it.
 
 import { chance, pick } from "../../differential/generator/values.ts";
-import type { Steps } from "../gateways/steps.ts";
+import { runSteps, type Steps } from "../gateways/steps.ts";
 import { aWhile, beginCause, type FaultContext, recordFault } from "./fault-context.ts";
 import { changeDefinitions, changeVoters, limitMemory, revokeUser } from "./operator-changes.ts";
 
@@ -16,7 +16,7 @@ export interface Family {
 const megabyte = 2 ** 20;
 const machineBytes = 512 * megabyte;
 const fillingBytesMax = 30_000;
-const fillingsMax = 100;
+const fillingsMax = 40;
 const stallsMs = [300, 1000, 2200, 2200];
 
 export const repeatedFaults: readonly Family[] = [
@@ -42,6 +42,7 @@ export const repeatedFaults: readonly Family[] = [
   { name: "leadership transfer", percent: 20, strike: transferLeadership },
   { name: "stalled gateway", percent: 50, applies: hasGateways, strike: stall },
   { name: "paused gateway", percent: 20, applies: hasGateways, strike: pauseGateway },
+  { name: "pipelines of scripts", percent: 15, strike: sendScripts },
   {
     name: "maxmemory",
     percent: 100,
@@ -62,6 +63,11 @@ function hasShards({ world }: FaultContext): boolean {
 
 function hasGateways({ world }: FaultContext): boolean {
   return world.gateways.length > 0;
+}
+
+function* sendScripts({ audience, random }: FaultContext): Steps {
+  for (let left = 2; left > 0; left--) pick(random, audience.clients)?.sendScripts();
+  yield 0;
 }
 
 function* migrate(context: FaultContext): Steps {
@@ -162,12 +168,20 @@ export function beginShortage(context: FaultContext, hosts, leftMegabytes: reado
 
 function* takeDiskSpace(context: FaultContext): Steps {
   const machines = someHosts(context, []);
-  const leftBytes = pick(context.random, [0, 10_000, 100_000, megabyte]);
+  const leftBytes = pick(context.random, [0, 0, 10_000, 100_000, megabyte]);
   recordFault(context, "disk-space-taken", machines, `(${leftBytes} bytes left)`);
   const ends = [beginCause(context, "disk", machines), beginCause(context, "server", machines)];
   for (const { disk } of machines) disk.capacityBytes = disk.usedBytes + leftBytes;
+  let isTaking = leftBytes === 0;
+  // The other program also takes what a node frees, including its reserve.
+  const hasStopped = (): boolean => {
+    for (const { disk } of isTaking ? machines : []) disk.capacityBytes = disk.usedBytes;
+    return !isTaking;
+  };
+  runSteps(context.world.whole, [hasStopped].values());
   if (leftBytes < megabyte) yield* fillLog(context, machines[0]);
   yield aWhile(context);
+  isTaking = false;
   for (const { disk } of machines) disk.capacityBytes = Infinity;
   for (const end of ends) end();
 }
@@ -176,17 +190,15 @@ function* takeDiskSpace(context: FaultContext): Steps {
 function* fillLog({ swarm, world }: FaultContext, machine): Steps {
   const { time } = world.whole;
   const untilMs = time.nowMs + 3 * swarm.electionTimeoutMs;
-  const { leader = machine } = world.shards.find(({ machines }) => machines.includes(machine));
-  const client = world.whole.connect(leader.name);
+  const shard = world.shards.find(({ machines }) => machines.includes(machine));
   const bytes = Math.min(fillingBytesMax, 10 * swarm.network.pipeBytes);
-  let isRefused = false;
-  const isOver = () => isRefused || client.isOver || time.nowMs >= untilMs;
-  for (let left = fillingsMax; left > 0 && !isOver(); left--) {
-    const key = `{x}filling ${left}`.padEnd(bytes, ".");
-    client.send(["DEL", key], (reply) => (isRefused = reply?.kind === "error"));
-    yield () => client.openCount === 0 || isOver();
+  for (let left = fillingsMax; left > 0 && time.nowMs < untilMs; left--) {
+    const client = world.whole.connect((shard.leader ?? machine).name);
+    client.send(["DEL", `{x}filling ${left}`.padEnd(bytes, ".")], () => client.close());
+    yield () => client.isOver || time.nowMs >= untilMs;
+    client.close();
+    yield 10;
   }
-  client.close();
 }
 
 function* slowDisks(context: FaultContext): Steps {

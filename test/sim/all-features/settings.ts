@@ -55,6 +55,7 @@ export const settings = {
       "cluster clients": 0,
       "large values": 10,
       "feed workload": 30,
+      "pipelines of scripts": 50,
       pins: 50,
       notifications: 50,
     },

@@ -46,15 +46,18 @@ export const conversationsWithNodes: readonly (readonly string[])[] = [
 
 const largeBytes = 1_200_000;
 const large = "x".repeat(largeBytes);
-const repeat = `EVAL return(('x'):rep(1000):rep(${largeBytes / 1000})) 1 KEY`;
+const part = large.slice(-30_000);
+const partCount = largeBytes / part.length;
+const repeat = `EVAL return{${Array(partCount).fill("ARGV[1]").join()}} 1 KEY ${part}`;
+const repeated = `\\[(x{${part.length}}, ){${partCount - 1}}x{${part.length}}\\]`;
 
 /** Such requests wait for memory, and such replies pass through a follower or a gateway in parts. */
 export const largeConversations: readonly (readonly string[])[] = [
   [`EVAL_RO return(#ARGV[1]) 1 KEY ${large} -> ^${largeBytes}$`],
-  Array(40).fill(`EVAL_RO return(#ARGV[1]) 1 KEY ${large.slice(-30_000)} -> ^30000$`),
-  [`${repeat.replace("EVAL", "EVAL_RO")} -> ^x{${largeBytes}}$`],
-  [`${repeat} -> ^x{${largeBytes}}$`, "EXISTS KEY -> ^[01]$"],
-  ["MULTI -> ^OK$", `${repeat} -> ^QUEUED$`, "PING -> ^QUEUED$", `EXEC -> ^\\[x{${largeBytes}}, PONG\\]$`],
+  Array(partCount).fill(`EVAL_RO return(#ARGV[1]) 1 KEY ${part} -> ^${part.length}$`),
+  [`${repeat.replace("EVAL", "EVAL_RO")} -> ^${repeated}$`],
+  [`${repeat} -> ^${repeated}$`, "EXISTS KEY -> ^[01]$"],
+  ["MULTI -> ^OK$", `${repeat} -> ^QUEUED$`, "PING -> ^QUEUED$", `EXEC -> ^\\[${repeated}, PONG\\]$`],
 ];
 
 /** The index is that of search-trial.ts. */

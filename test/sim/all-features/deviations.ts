@@ -203,8 +203,8 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "overtaken message",
     cause:
-      "The subscriber's shard has stopped answering, so that `PUBLISH` on another shard did not wait for it.",
-    holds: ({ had }) => had("server"),
+      "The subscriber's shard has not answered for an `election-timeout`, so that `PUBLISH` on another shard did not wait for it.",
+    holds: ({ had }) => had("server") || had("lossy"),
   },
   {
     deviation: "overtaken notification",
@@ -306,6 +306,11 @@ export function isDeviating(error: string | null): boolean {
       unblocked,
     ].some((pattern) => pattern.test(error))
   );
+}
+
+/** Whether it is one of those errors, and comes from the state of the cluster and not from the command. */
+export function isRefusal(error: string): boolean {
+  return isDeviating(error) && !stoppedScript.test(error);
 }
 
 /** Such a write may take effect at any later time. */

@@ -12,7 +12,7 @@ import {
   query,
   scriptConversations,
 } from "./conversations.ts";
-import { isDeviating } from "./deviations.ts";
+import { isRefusal } from "./deviations.ts";
 import { aWhile, beginCause, type FaultContext, recordFault } from "./fault-context.ts";
 import { brief } from "./operation.ts";
 import { beginShortage, type Family, undoesOperations } from "./repeated-faults.ts";
@@ -24,7 +24,7 @@ export const operatorTools: readonly Family[] = [
   { name: "interrupted clients", percent: 20, strike: interruptClient },
   {
     name: "large requests",
-    percent: 60,
+    percent: 90,
     applies: ({ plan }) => plan.hasLargeValues,
     strike: sendLargeRequests,
   },
@@ -63,12 +63,15 @@ export function* sendLargeRequests(
   const { random, world } = context;
   const hosts = [...world.gateways, ...world.whole.machines].filter(({ name }) => name === target);
   const end =
-    undoesOperations(context) && chance(random, 60) ? beginShortage(context, hosts, scarceMegabytes) : null;
+    undoesOperations(context) && chance(random, 80) ? beginShortage(context, hosts, scarceMegabytes) : null;
   // The process has to notice the shortage first.
   yield 200;
-  const linesOf = () => [pick(random, largeConversations), pick(random, largeConversations)].flat();
-  runSteps(world.whole, endAfter(aWhile(context), end));
-  yield* converseAtOnce(context, target, Array.from({ length: 3 }, linesOf));
+  const first = random.below(largeConversations.length);
+  runSteps(world.whole, endAfter(context.swarm.electionTimeoutMs + aWhile(context), end));
+  yield* converseAtOnce(context, target, [
+    ...largeConversations.slice(first),
+    ...largeConversations.slice(0, first),
+  ]);
   yield 3 * context.swarm.electionTimeoutMs + 3 * aWhile(context);
 }
 
@@ -176,7 +179,7 @@ class Tool {
       if (reply === null || this.#isOver() || reply.kind === "push" || monitorLine.test(text)) return;
       const [request, pattern] = answered[replies.length] ?? ["nothing", "^-ERR Protocol error"];
       // An error that comes from the state of the cluster may change the later replies, too.
-      const isExcused = [...replies, text].some((each) => isDeviating(each.replace(/^\[?-/, "")));
+      const isExcused = [...replies, text].some((each) => isRefusal(each.replace(/^\[?-/, "")));
       if (!isExcused && !new RegExp(pattern).test(text))
         throw new Error(`${brief(request, 200)} has got ${brief(text, 200)} from ${this.socket.target}`);
       replies.push(text);

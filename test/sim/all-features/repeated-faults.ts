@@ -1,7 +1,7 @@
 // The faults and changes that may overlap with all others. A seed draws each family by itself, and then repeats it.
 
 import { chance, pick } from "../../differential/generator/values.ts";
-import { runSteps, type Steps } from "../gateways/steps.ts";
+import type { Steps } from "../gateways/steps.ts";
 import { aWhile, beginCause, type FaultContext, recordFault } from "./fault-context.ts";
 import { changeDefinitions, changeVoters, limitMemory, revokeUser } from "./operator-changes.ts";
 
@@ -171,17 +171,10 @@ function* takeDiskSpace(context: FaultContext): Steps {
   const leftBytes = pick(context.random, [0, 0, 10_000, 100_000, megabyte]);
   recordFault(context, "disk-space-taken", machines, `(${leftBytes} bytes left)`);
   const ends = [beginCause(context, "disk", machines), beginCause(context, "server", machines)];
-  for (const { disk } of machines) disk.capacityBytes = disk.usedBytes + leftBytes;
-  let isTaking = leftBytes === 0;
-  // The other program also takes what a node frees, including its reserve.
-  const hasStopped = (): boolean => {
-    for (const { disk } of isTaking ? machines : []) disk.capacityBytes = disk.usedBytes;
-    return !isTaking;
-  };
-  runSteps(context.world.whole, [hasStopped].values());
+  // With nothing left, the other program also takes what a node frees, including its reserve.
+  for (const { disk } of machines) disk.capacityBytes = leftBytes === 0 ? 0 : disk.usedBytes + leftBytes;
   if (leftBytes < megabyte) yield* fillLog(context, machines[0]);
   yield aWhile(context);
-  isTaking = false;
   for (const { disk } of machines) disk.capacityBytes = Infinity;
   for (const end of ends) end();
 }

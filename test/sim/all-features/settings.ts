@@ -26,7 +26,7 @@ export const settings = {
   gateways: {
     shardCounts: [1, 1, 2, 3],
     gatewayCounts: [1, 2, 3],
-    percents: { ...forGateways, "large values": 10, user: 40, revocation: 100, notifications: 50 },
+    percents: { ...forGateways, "large values": 25, user: 40, revocation: 100, notifications: 50 },
   },
   gatewayReads: {
     shardCounts: [1],

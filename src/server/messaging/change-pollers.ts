@@ -21,7 +21,7 @@ export interface ChangePollersOptions {
   readonly heard: (texts: readonly string[]) => void;
   /** Changes may have been missed, or will be. */
   readonly missed: () => void;
-  /** That shard has dropped changes that this node had not read. */
+  /** That shard has dropped changes that this node had not read, or has answered only after `afterStart` had given up on it. */
   readonly incomplete?: (shardId: string) => void;
   /** `hearsAll` has become true. */
   readonly began: () => void;
@@ -98,11 +98,12 @@ export class ChangePollers {
     const { cluster, config, kind } = this.#options;
     const { shardId, cursor, failureCount } = reader;
     if (this.#readers.get(shardId) !== reader) return;
-    const nodes = cluster.keyspace?.shard?.remoteShards.get(shardId)?.nodes ?? [];
+    const nodes = this.#nodesOf(reader);
     const address = reader.state === "hearing" ? reader.address : nodes[failureCount % nodes.length]?.address;
     if (address === undefined || cluster.shards === null) return this.#answered(reader, null);
     reader.address = address;
-    const timeoutMs = pollWaitMs + 2 * config.get("election-timeout");
+    // A first poll is answered at once.
+    const timeoutMs = (cursor.bufferId === "" ? 0 : pollWaitMs) + 2 * config.get("election-timeout");
     const isMarked = kind === "keys" && rulesAt(cluster.shards.levelOf(shardId)).marksChanges;
     const args = changesArgs(shardId, kind, cursor, isMarked ? cluster.nodeId : null);
     cluster.shards.poll(address, args, timeoutMs, (answer) => {
@@ -110,19 +111,26 @@ export class ChangePollers {
     });
   }
 
+  #nodesOf({ shardId }: Reader): readonly { readonly address: string }[] {
+    return this.#options.cluster.keyspace?.shard?.remoteShards.get(shardId)?.nodes ?? [];
+  }
+
   #answered(reader: Reader, answer: ReplyValue | null, isMarked = false): void {
-    const { clock, heard, kind, missed } = this.#options;
+    const { clock, heard, incomplete, kind, missed } = this.#options;
     if (answer?.kind === "array") {
       const batch = batchIn(answer.items.map((item) => (item.kind === "bulk" ? item.text : "")));
       const hasGap = !batch.isComplete && reader.state !== "starting";
       if (hasGap) missed();
-      if (!batch.isComplete && reader.cursor.bufferId !== "") this.#options.incomplete?.(reader.shardId);
+      const isFirst = reader.cursor.bufferId === "";
+      if (isFirst ? reader.state === "failing" : !batch.isComplete) incomplete?.(reader.shardId);
       Object.assign(reader, { state: "hearing", cursor: batch.cursor, failureCount: 0 });
       const texts = kind === "keys" && !isMarked ? markedKeysOfPlain(batch.texts, !hasGap) : batch.texts;
       if (texts.length > 0) heard(texts);
       clock.endOfTurn(() => this.#request(reader));
     } else {
-      reader.state = "failing";
+      // Notifications begin with the first answer, so every node of the shard is tried before a subscription is confirmed without one.
+      const hasUntried = kind === "events" && reader.failureCount + 1 < this.#nodesOf(reader).length;
+      if (reader.state !== "starting" || !hasUntried) reader.state = "failing";
       clock.after(Math.min(retryMs.max, retryMs.step * reader.failureCount++), () => this.#request(reader));
     }
     this.#update();

@@ -135,6 +135,27 @@ test("a command whose values travel sends each notification once", () => {
   expect(keysHeard().sort()).toEqual(["{a}k", "{a}k", "{b}k", "{b}k"]);
 });
 
+test("a subscription to notifications is confirmed when any node of the other shard has answered", () => {
+  const world = new StandaloneWorld([1, 3]);
+  const subscriber = world.connect("an1", "HELLO 3", "CONFIG SET notify-keyspace-events EA");
+  for (const name of ["bn1", "bn2"]) world.whole.network.cut(name, "an1");
+  subscriber.subscribe("__keyevent@0__:set");
+  world.connect("bn1", "SET {b}k v");
+  world.whole.run(3000);
+  expect(subscriber.takePushes()).toEqual([expect.stringContaining("{b}k")]);
+});
+
+test("a subscriber that was confirmed while another shard was unreachable is disconnected, because it has missed notifications", () => {
+  const world = new StandaloneWorld([1, 1]);
+  const subscriber = world.connect("an1", "HELLO 3", "CONFIG SET notify-keyspace-events EA");
+  const heal = world.whole.network.cut("bn1", "an1");
+  subscriber.subscribe("__keyevent@0__:set");
+  world.connect("bn1", "SET {b}k v");
+  heal();
+  world.whole.run(3000);
+  expect(subscriber.ask("PING")).toEqual(["lost"]);
+});
+
 test("notifications of another shard arrive once and in order when the polled node dies", () => {
   const { world, subscriber, keysHeard } = notifiedWorld([1, 3], "set");
   const writer = world.connect("an1");

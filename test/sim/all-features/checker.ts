@@ -236,7 +236,7 @@ export class Checker {
     this.#specification.call(args, dbIndex);
   }
 
-  #evict({ atMs, calls: [{ args, dbIndex }] }: Execution): void {
+  #evict({ evictedMs: atMs, calls: [{ args, dbIndex }] }: Execution): void {
     if (!this.#run.causes.had("eviction", [atMs, atMs]))
       throw new Error(`at ${atMs}, an eviction has no cause: ${args.join(" ")}`);
     this.#specification.call(args, dbIndex);
@@ -245,11 +245,12 @@ export class Checker {
   /** A pop that does not block is like any write whose reply is lost. A moved or delivered element is still in the data. */
   #checkTaken({ execution: { atMs }, operation }: Write): void {
     const mayBeLost = timeoutMsOf(operation) !== null && commandOf(operation.calls[0]).pop !== undefined;
-    if (
-      hasUnknownOutcome(operation) &&
-      (!mayBeLost || this.#run.causes.explain("lost element", operation, [atMs, atMs]))
-    )
-      return;
+    const { causes } = this.#run;
+    // A pop that ends at its timeout during an outage relies on a node that still has its reply.
+    const isUnknown =
+      hasUnknownOutcome(operation) || (mayBeLost && causes.had("restart", [atMs, operation.answeredMs]));
+    const untilMs = operation.reply === null ? atMs : Math.max(atMs, operation.answeredMs);
+    if (isUnknown && (!mayBeLost || causes.explain("lost element", operation, [atMs, untilMs]))) return;
     const { endedMs, hasLeft } = operation.connection;
     const end = `the connection was closed at ${endedMs} by the ${hasLeft ? "client" : "server"}`;
     throw new Error(
@@ -290,7 +291,11 @@ export class Checker {
     // As in Redis, the end of the input ends a command that may block.
     const isOwedNothing = open.length === 0 || timeoutMsOf(open[0]) !== null || isWait(open[0]);
     if (connection.hasEndedInput === true && isOwedNothing) return;
-    if (this.#run.causes.explain("closed connection", connection, [open[0]?.sentMs ?? endedMs, endedMs]))
+    // A subscriber that has missed a message still gets the replies to the commands that have started.
+    const oldest = operations.find(
+      ({ answeredMs, kind, reply }) => reply === null || (kind !== "message" && answeredMs >= endedMs - 1),
+    );
+    if (this.#run.causes.explain("closed connection", connection, [oldest?.sentMs ?? endedMs, endedMs]))
       return;
     const problem = `${target} has closed ${name} at ${endedMs} without a cause`;
     throw new Error([problem, ...open.slice(0, shownOperationsMax).map(describeOperation)].join("\n  "));

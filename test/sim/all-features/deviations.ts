@@ -100,6 +100,7 @@ interface Row {
 const outOfMemory = /^(EXECABORT .*)?OOM /;
 const outOfSpace = /^(EXECABORT .*)?MISCONF /;
 const outage = /^(EXECABORT .*)?(CLUSTERDOWN|LOADING|TIMEOUT|TRYAGAIN) /;
+const afterFailure = /an earlier command of its pipeline has failed$/;
 const notLoggedIn = /^(EXECABORT .*)?(NOPERM|NOAUTH|WRONGPASS) /;
 const noCluster = /^(EXECABORT .*)?NOCLUSTER /;
 const redirection = /^(EXECABORT .*)?(MOVED|ASK|CROSSSLOT) /;
@@ -116,7 +117,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "error",
     cause: "Nodes are short of disk space.",
-    holds: ({ error, had }) => outOfSpace.test(error) && had("disk"),
+    holds: ({ error, had }) => (outOfSpace.test(error) || afterFailure.test(error)) && had("disk"),
   },
   {
     deviation: "error",
@@ -229,6 +230,11 @@ export const acceptedDeviations: readonly Row[] = [
     // A pop that was logged before its node died may be committed only after an outage, when no process knows its client.
     holds: ({ connection, had, isLossUnnoticed }) =>
       isLossUnnoticed || (had("restart") && had("loss", connection.target)),
+  },
+  {
+    deviation: "lost element",
+    cause: "All nodes of a shard have restarted before the reply has reached the client's node or gateway.",
+    holds: ({ had }) => had("restart"),
   },
 ];
 

@@ -14,7 +14,9 @@ import { TextReader } from "../../../src/engine/slots/text-lists.ts";
 import { executeName, type InnerCall, transactionOf } from "../../../src/engine/transactions/codec.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
+import { asksForResend } from "../../../src/resp/unavailability.ts";
 import { readCommit, readOutcome, readPrepare } from "../../../src/shard-entries/cross-shard/messages.ts";
+import { slotOfKey } from "../../../src/shard-state/pins.ts";
 import { StateMachine } from "../../../src/state-machine/state-machine.ts";
 import { observerOfSteps } from "../world/step-observer.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
@@ -36,6 +38,8 @@ export interface Execution {
   readonly hasBlocked?: boolean;
   /** It has run on one shard with keys of others, so its notifications come from that shard. */
   readonly hasTransferred?: boolean;
+  /** For an eviction: when its entry was committed. */
+  readonly evictedMs?: number;
   /** For a step of a cross-shard pipeline: its transaction, and that together with the shard and the step's number there. */
   readonly id?: string;
   readonly step?: string;
@@ -123,6 +127,8 @@ export class LogReplay extends StateMachine {
   readonly #ended: { call: InnerCall; reply: string; stepCount: number }[];
   /** The messages of the running command. */
   readonly #published: string[];
+  /** The evicted keys whose slots this shard does not own yet. */
+  #evicted: { dbIndex: number; key: string; evictedMs: number }[] = [];
   #atMs = 0;
 
   constructor(pipelines, partClocks: Map<string, number>) {
@@ -185,17 +191,27 @@ export class LogReplay extends StateMachine {
     if (waiterId !== 0) this.#blocked.set(waiterId, { args, dbIndex });
     if (command.name === "raft.prepare") this.#prepare(args);
     else if (command.name === "raft.commit") this.#commit(args, reply);
-    else if (evictable !== null && hasEffect)
-      this.#add(
-        "eviction",
-        [{ args: ["DEL", ...evictable.difference(new Set(storedKeys()))], dbIndex }],
-        reply,
-      );
-    else if (command === requeueCommand) this.#add("requeue", [{ args, dbIndex }], reply);
+    else if (evictable !== null)
+      for (const key of evictable.difference(new Set(storedKeys())))
+        this.#evicted.push({ dbIndex, key, evictedMs: this.#atMs });
+    else if (command === requeueCommand && !asksForResend(reply.slice(1)))
+      this.#add("requeue", [{ args, dbIndex }], reply);
     else if (hasEffect && (command.name === executeName || command.group !== "raft"))
       this.#add("write", callsOf({ args, dbIndex }), reply, { hasBlocked: waiterId !== 0 });
+    this.#addEvictions();
     this.#addEnded(part);
     return waiterId;
+  }
+
+  /** The eviction of a copy that a migration has brought takes effect when the shard gets the slot, unless the key was sent again. */
+  #addEvictions(): void {
+    const { pins, shard } = this.keyspace;
+    this.#evicted = this.#evicted.filter(({ dbIndex, evictedMs, key }) => {
+      if (this.keyspace.db(dbIndex).peekStored(key) !== undefined) return false;
+      if (shard !== null && shard.table.ownerOf(slotOfKey(pins, dbIndex, key)) !== shard.id) return true;
+      this.#add("eviction", [{ args: ["DEL", key], dbIndex }], "", { evictedMs });
+      return false;
+    });
   }
 
   #prepare(args): void {

@@ -204,8 +204,8 @@ class History {
   readonly #failed: GatewayWorldOptions["failed"] = (machine, error) => {
     const supervisor = this.#supervisors.get(machine.name[0]);
     if (supervisor === undefined) throw error;
-    // A node that joins exits if its disk has no room for its first files, and the supervisor starts it again.
-    if (error.code === "ENOSPC" && error.path.includes("/node.new/")) return;
+    // A node that joins or has itself replaced exits if its disk has no room for its first files, and the supervisor starts it again.
+    if (error.code === "ENOSPC" && /\/(node|replacement)\.new\b/.test(error.path)) return;
     supervisor.failed(machine, error);
   };
 

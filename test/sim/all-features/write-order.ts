@@ -43,7 +43,7 @@ export function writesOf(executions: readonly Execution[], connections: readonly
   const lastWrites = new Map<Operation, Write>();
   for (const execution of executions) {
     const { atMs, calls, clockMsOf, id, kind } = execution;
-    if (kind !== "write")
+    if (kind !== "write" && !(kind === "requeue" && isForeignKey(calls[0].args[2])))
       writes.push({ execution, clockMs: clockMsOf(), operation: null, attempt: null, isHeard: false });
     const sent = new Map<Operation, InnerCall>();
     for (const call of kind === "write" ? calls.filter(({ args }) => !isForeign(args)) : [])

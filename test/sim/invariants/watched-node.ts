@@ -54,6 +54,8 @@ export class WatchedNode {
   #membership: Membership | null = null;
   #membershipsSeen: LogIndex = 0;
   #isAlive = true;
+  /** A reply can leave after its leader has stepped down, and with that given up the lease. */
+  #lastLeaseEndMs = 0;
   /** Set once the disk was damaged: how far what is left of it proves that the log was on it. */
   #provenIndex: LogIndex | null = null;
 
@@ -100,13 +102,13 @@ export class WatchedNode {
 
   /** Whether it may answer reads without asking anybody; false once its process is gone. */
   get hasLease(): boolean {
-    return this.#isAlive && this.hasHadLeaseAt(this.clockMs);
+    return this.#isAlive && this.member.raft.leaseEndMs > Math.max(this.clockMs, 0);
   }
 
-  /** Whether the lease that it has, or had last in this term, goes beyond `clockMs`. */
+  /** Whether the lease that it has, or had when it last led, goes beyond `clockMs`. */
   hasHadLeaseAt(clockMs: number): boolean {
     // 0 means no lease. The clock of a process that is busy until after a change of its rate can read below 0 from outside.
-    return this.member.raft.leaseEndMs > Math.max(clockMs, 0);
+    return Math.max(this.member.raft.leaseEndMs, this.#lastLeaseEndMs) > Math.max(clockMs, 0);
   }
 
   /** Whether another node may have answered what came to this one. */
@@ -151,6 +153,7 @@ export class WatchedNode {
   lookAtStep(): void {
     const { raft, replica } = this.member;
     this.look();
+    this.#lastLeaseEndMs = raft.role === "leader" ? raft.leaseEndMs : this.#lastLeaseEndMs;
     // Between steps somebody may damage it.
     this.hardState.read();
     if (raft.lastIndex === replica.log.lastIndex) return;

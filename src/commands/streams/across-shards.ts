@@ -19,15 +19,15 @@ export function readingStreams(call: FoundCall, layout: Layout): Split {
   // CLAIM no longer counts from the first stream on whose history is read.
   const historyAt = positions.find((at) => args[at + positions.length] !== ">") ?? Infinity;
   const laterOptions = command.flags.includes("write") ? withoutClaim(options) : options;
+  // An XREADGROUP without GROUP names its stream several times, so that it gets the error about its options and not about its arity.
+  const copyCount = Math.max(1, Math.ceil((-command.arity - options.length) / 2));
   return {
     steps: (isUnbalanced ? positions.slice(0, 1) : positions).map((at) => {
-      // Three words are an odd number too, and satisfy the arity.
-      const ids = isUnbalanced ? [args[at]!, args[at]!] : [args[at + positions.length]!];
-      return stepAt(call, layout, args[at]!, [
-        ...(at > historyAt ? laterOptions : options),
-        args[at]!,
-        ...ids,
-      ]);
+      const key = args[at]!;
+      const keys = Array<string>(copyCount).fill(key);
+      // One more word makes an odd number too.
+      const ids = isUnbalanced ? [key, ...keys] : keys.map(() => args[at + positions.length]!);
+      return stepAt(call, layout, key, [...(at > historyAt ? laterOptions : options), ...keys, ...ids]);
     }),
     merge(replies) {
       const found = replies.filter((reply) => !isNilReply(reply));

@@ -27,6 +27,13 @@ test("keys of several slots on one shard take one log entry", () => {
   expect(lastIndex() - before).toBe(1);
 });
 
+test.each([
+  ["XREADGROUP g c STREAMS {a}s {b}s 0 0", "-ERR syntax error"],
+  ["XREADGROUP NOACK STREAMS {a}s {b}s 0 0", "-ERR Missing GROUP option for XREADGROUP"],
+])("%s gets the error of Redis", (command, error) => {
+  expect(shared().connect("an1").ask(command)).toEqual([error]);
+});
+
 test("at feature level 15, where values travel, commands on all keys are refused, and after a write also undeclared keys", () => {
   const talk = atLevel15().connect("an1", "SET {a}k v");
   const script = (body) => talk.ask(`EVAL "${body}" 2 {a}k {b}k`)[0];

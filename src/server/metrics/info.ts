@@ -2,7 +2,7 @@
 // up is left out: what reads INFO copes with a missing field, and not with a wrong one.
 
 import { humanBytes } from "../../base/numbers/human-bytes.ts";
-import { arch, release, totalmem, type as systemName } from "node:os";
+import { totalmem } from "node:os";
 import { redisVersion, vlotVersion } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import { formatPercentile } from "../../config/parse-value.ts";
@@ -22,9 +22,6 @@ import type { Messaging } from "../messaging/messaging.ts";
 import type { Statistics } from "./statistics.ts";
 import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
 import { tierSection } from "./info-tier.ts";
-
-/** Asked for at the start: once the file has been replaced, the system says so in its name. */
-const executable = process.execPath;
 
 /** What INFO shows of the server besides its counters: a picture of the moment. */
 export interface ServerFigures extends StreamFigures {
@@ -164,6 +161,7 @@ function once<Value>(make: () => Value): () => Value {
 
 function server(figures: ServerFigures): readonly Field[] {
   const { bind, port, tlsPort, unixSocket, uptimeSeconds, certificateExpiresInSeconds: expiry } = figures;
+  const { executable, processId, system } = figures.machine();
   const reloadError = Buffer.from(figures.certificateReloadError.replace(/[\r\n]/g, " ")).toString("latin1");
   const addresses = bind.map((address) => `,bind=${address}`).join("");
   const listeners = [
@@ -178,10 +176,10 @@ function server(figures: ServerFigures): readonly Field[] {
     ["redis_mode", figures.isClusterEnabled && !figures.isStandalone ? "cluster" : "standalone"],
     ["vlot_version", vlotVersion],
     ["bun_version", Bun.version],
-    ["os", `${systemName()} ${release()} ${arch() === "x64" ? "x86_64" : arch()}`],
+    ["os", system],
     ["arch_bits", 64],
     ["multiplexing_api", platform.multiplexingApi],
-    ["process_id", process.pid],
+    ["process_id", processId],
     ["process_supervised", figures.supervisor],
     ["run_id", figures.runId],
     ["tcp_port", port],

@@ -1,9 +1,13 @@
-// The facts about a node's machine that affect its performance, which operators would otherwise look up on each machine.
+// The facts about a node's machine and process, which operators would otherwise look up on each machine.
 
-import { availableParallelism } from "node:os";
+import { arch, availableParallelism, release, type as systemName } from "node:os";
 import { platform } from "../../platform/platform.ts";
 
 export interface MachineFigures {
+  /** The operating system, its release and the architecture. */
+  readonly system: string;
+  readonly processId: number;
+  readonly executable: string;
   readonly processors: number;
   /** The limit on open files and connections; null if there is none or it is unknown. */
   readonly openFilesMax: number | null;
@@ -15,11 +19,17 @@ export interface MachineFigures {
   readonly memoryLimitBytes: number | null;
 }
 
+/** Asked for at the start: once the file has been replaced, the system says so in its name. */
+const executable = process.execPath;
+
 /** Provides the facts about a server's machine. */
 export type Machine = (directory: string) => MachineFigures;
 
 /** The machine of this process; `directory` is the data directory. */
 export const ownMachine: Machine = (directory) => ({
+  system: `${systemName()} ${release()} ${arch() === "x64" ? "x86_64" : arch()}`,
+  processId: process.pid,
+  executable,
   processors: availableParallelism(),
   openFilesMax: platform.openFilesMax(),
   hugePages: platform.hugePagesMode(),

@@ -48,6 +48,7 @@ export const virtualHost = {
     processors: 1,
     openFilesMax: null,
     hugePages: "",
+    ...{ system: "Linux 6.1.0 x86_64", processId: 1, executable: "/usr/local/bin/vlot" },
     disk: null,
     memoryLimitBytes: null,
   }),

@@ -105,6 +105,7 @@ const notLoggedIn = /^(EXECABORT .*)?(NOPERM|NOAUTH|WRONGPASS) /;
 const noCluster = /^(EXECABORT .*)?NOCLUSTER /;
 const redirection = /^(EXECABORT .*)?(MOVED|ASK|CROSSSLOT) /;
 const givenUpRead = /^ERR Two leaders were lost/;
+const lostRead = /^LOADING no reply from leader for read$/;
 const unblocked = /^UNBLOCKED /;
 const stoppedScript = /^(EXECABORT .*)?ERR (Script stopped after \d+ steps|This script was stopped at)/;
 
@@ -148,6 +149,11 @@ export const acceptedDeviations: readonly Row[] = [
     deviation: "error",
     cause: "Two leaders, or the links to them, are lost during one read, which may be what has killed them.",
     holds: ({ error, had }) => givenUpRead.test(error) && had("server"),
+  },
+  {
+    deviation: "error",
+    cause: "All nodes of a shard have restarted, so that none has the reply to a read that preceded a write.",
+    holds: ({ error, had }) => lostRead.test(error) && had("restart"),
   },
   {
     deviation: "error",

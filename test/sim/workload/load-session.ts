@@ -66,7 +66,8 @@ export class LoadSession {
 
   #anyMachine(): string {
     const { world, random } = this.#options;
-    return (world.machines[random.below(world.machines.length)] as { name: string }).name;
+    const machines = world.machines.filter(({ isWitness }) => !isWitness);
+    return machines[random.below(machines.length)]!.name;
   }
 
   #pauseThenSend(): void {

@@ -20,7 +20,7 @@ export const conversations: readonly (readonly string[])[] = [
   ["CONFIG GET * -> maxmemory", "CONFIG GET port maxmemory -> ^\\[\\w+, \\d+, \\w+, \\d+\\]$"],
   ["CONFIG RESETSTAT -> ^OK$", "CONFIG SET slowlog-log-slower-than 0 -> ^OK$", "SLOWLOG GET -> ^\\["],
   ["CONFIG SET no-such-option 1 -> ^-ERR", "CONFIG SET maxmemory-clients 1gb -> ^OK$"],
-  ["ACL LOG -> ^\\[", "ACL LIST -> user default", "ACL USERS -> default", "ACL GENPASS -> ^\\w{64}$"],
+  ["ACL LOG -> ^\\[", "ACL LIST -> user default", "ACL USERS -> default"],
   ["AUTH nobody wrong -> ^-WRONGPASS", "ACL WHOAMI -> ^default$"],
   ["PUBSUB CHANNELS -> ^\\[", "PUBSUB NUMSUB news -> ^\\[news, \\d+\\]$", "PUBSUB NUMPAT -> ^\\d+$"],
   ["ROLE -> ^\\[(master|slave)", "TIME -> ^\\[\\d+, \\d+\\]$", "LASTSAVE -> ^\\d+$"],

@@ -92,7 +92,9 @@ export class ChosenFaults {
     const isWell = (machine: VirtualMachine): boolean => {
       const status = machine.process?.node.raftStatus();
       const follows = status?.state === "up" && status.leaderId === world.leader?.process?.node.nodeId;
-      return machine.hasLeft || (follows && !this.#budget.isDamaged(machine));
+      return (
+        machine.hasLeft || (follows && !machine.process.isShuttingDown && !this.#budget.isDamaged(machine))
+      );
     };
     this.supervisor.hurry();
     const hasRecovered = (): boolean => {

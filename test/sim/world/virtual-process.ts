@@ -255,6 +255,10 @@ export class VirtualProcess implements Station {
     this.run(() => this.server.shutdown({ now: false, aborted: () => undefined }));
   }
 
+  get isShuttingDown(): boolean {
+    return this.#serving.shutdown.isUnderWay;
+  }
+
   /** The shutdown with which RAFT.RESTART begins. */
   stopForRestart(): void {
     this.#isTerminating = true;

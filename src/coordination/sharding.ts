@@ -37,6 +37,7 @@ import { SiblingShards } from "./sibling-shards.ts";
 import { AbandonedMigrations } from "./abandoned-migrations.ts";
 import { ShardGossiper } from "./shard-gossip.ts";
 import { newShardCalls, type ShardCalls } from "./shard-calls.ts";
+import type { CallOutcome } from "../engine/slots/call-outcome.ts";
 import { ForwardedCalls, type OwnShard } from "../forwarding/forwarded-calls.ts";
 import { hasRemoteShards } from "../shard-state/sharded-cluster.ts";
 import type { Shard } from "../shard-state/shard.ts";
@@ -217,7 +218,7 @@ export class Sharding {
   }
 
   /** As `UnheardAnswersOptions.sendToOwner`. */
-  sendToOwner({ args, dbIndex }: Requeued, done: (wasNotExecuted: boolean) => void): boolean {
+  sendToOwner({ args, dbIndex }: Requeued, done: (outcome: CallOutcome) => void): boolean {
     const { commands, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
     const slots =
@@ -228,10 +229,7 @@ export class Sharding {
     const [owner = "", ...others] = new Set(slots.map((slot) => shard.table.ownerOf(slot)));
     // An element that was moved to a list of another shard stays there.
     if (others.length > 0) return true;
-    const call = { shardId: owner, args: [String(dbIndex), ...args], isAtMostOnce: true };
-    this.#calls.relay(call, (answer, failures) =>
-      done(answer === null && failures.at(-1)?.kind !== "unknown"),
-    );
+    this.#forwarded.ask({ shardId: owner, args, dbIndex }, done);
     return true;
   }
 

@@ -4,6 +4,7 @@
 
 import { byteStringOf } from "../base/byte-strings.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
+import { type CallOutcome, isTransient, outcomeOf, unsent } from "../engine/slots/call-outcome.ts";
 import { popArgsWith } from "../engine/slots/pops.ts";
 import { requeueArgs, requeueCommand } from "../commands/waiting/requeue.ts";
 import { ReplyParser, type ReplyValue } from "../resp/reply-parser.ts";
@@ -15,11 +16,8 @@ export interface UnheardAnswersOptions {
   readonly mayRequeue: () => boolean;
   /** Submits a write to the leader, which may be this node; false when it cannot be sent now. */
   readonly submit: (request: Request) => boolean;
-  /**
-   * Sends the call to the shard that owns the key by now; `done` is told whether it certainly was not executed. False if the key is still
-   * this shard's.
-   */
-  readonly sendToOwner: (requeued: Requeued, done: (wasNotExecuted: boolean) => void) => boolean;
+  /** Sends the call to the shard that owns the key by now. False if the key is still this shard's. */
+  readonly sendToOwner: (requeued: Requeued, done: (outcome: CallOutcome) => void) => boolean;
   /** The requester has no further requests. */
   readonly forget: (requester: Requester) => void;
 }
@@ -63,11 +61,13 @@ export class UnheardAnswers {
 
   #submit(requeued: Requeued): void {
     const { submit, sendToOwner, forget } = this.#options;
-    if (sendToOwner(requeued, (wasNotExecuted) => wasNotExecuted && this.#waiting.push(requeued))) return;
+    const ended = (outcome: CallOutcome): void => {
+      if (isRefusedForNow(outcome)) this.#waiting.push(requeued);
+    };
+    if (sendToOwner(requeued, ended)) return;
     const call = new OwnCall((reply) => {
       forget(call);
-      // After any other error the outcome is unknown, and requeuing twice would be worse than losing the element.
-      if (reply === null || /^-(TRYAGAIN|MOVED) /.test(byteStringOf(reply))) this.#waiting.push(requeued);
+      ended(reply === null ? unsent : outcomeOf(byteStringOf(reply)));
     });
     const { args, dbIndex } = requeued;
     call.userId = requeued.user;
@@ -75,6 +75,11 @@ export class UnheardAnswers {
     forget(call);
     this.#waiting.push(requeued);
   }
+}
+
+/** A call whose outcome is unknown is not repeated, because requeuing twice would be worse than losing the element. */
+function isRefusedForNow(outcome: CallOutcome): boolean {
+  return outcome.kind !== "unknown" && (isTransient(outcome) || /^-(MISCONF|OOM) /.test(outcome.reply));
 }
 
 /** All texts of an answer, in their order; none for an error or nil. */

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { Request } from "../../src/engine/requests/request.ts";
+import { outcomeOf, unsent } from "../../src/engine/slots/call-outcome.ts";
 import { UnheardAnswers } from "../../src/forwarding/unheard-answers.ts";
 import { RecordingRequester } from "../node/recording-requester.ts";
 
@@ -18,7 +19,7 @@ class Node {
     sendToOwner: ({ args, dbIndex }, done) => {
       if (!this.isElsewhere) return false;
       this.sentOn.push(`${dbIndex}: ${args.join(" ")}`);
-      done(!this.canSendOn);
+      done(this.canSendOn ? outcomeOf("+OK\r\n") : unsent);
       return true;
     },
     forget: () => undefined,
@@ -71,6 +72,20 @@ describe("UnheardAnswers", () => {
     second?.requester.answered(second);
     node.answers.tick();
     expect(node.submitted.length).toBe(1);
+  });
+
+  test.each([
+    "MISCONF Errors writing to the Raft log: ENOSPC",
+    "OOM command not allowed when used memory > 'maxmemory'.",
+    "CLUSTERDOWN No raft leader",
+  ])("tries again after %s", (refusal) => {
+    const node = new Node();
+    node.add("BLPOP k 0", "*2\r\n$1\r\nk\r\n$1\r\na\r\n");
+    const [request] = node.submitted.splice(0);
+    request.requester.reply.error(refusal);
+    request.requester.answered(request);
+    node.answers.tick();
+    expect(node.lines).toEqual(["raft.giveback 2 k a BLPOP k 0"]);
   });
 
   test("waits while the key's slot is on its way to another shard, and follows it there", () => {

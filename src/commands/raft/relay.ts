@@ -91,7 +91,7 @@ function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
   if (name === migrationEntryCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
   if (name === takeoverCommand.name || name === messagesCommand.name || name === listenersCommand.name)
     return true;
-  // Published messages, and elements that were popped on the other shard before their slot migrated.
+  // Published messages, and from versions up to 0.19 the elements that were popped for a client which has gone.
   if (name === spreadCommand.name || name === requeueCommand.name) return true;
   if (name === shardedClusterCommand.name) return word === "part" || word === "leave";
   return (name === shardCommand.name || name === defineCommand.name) && word === "hear";

@@ -253,6 +253,14 @@ const asInRedis: readonly Row[] = [
     holds: ({ connection, had }) => had("unblock", connection.name),
   },
   {
+    deviation: "early timeout",
+    cause: "WAIT does not wait on a node that neither leads nor forwards commands.",
+    holds: ({ connection, had, isOnGateway, operation }) =>
+      operation.calls[0][0] === "WAIT" &&
+      !isOnGateway &&
+      (had("no cluster", connection.target) || (had("cluster mode") && had("server"))),
+  },
+  {
     deviation: "error",
     cause: "CLIENT UNBLOCK with ERROR.",
     holds: ({ connection, error, had }) => unblocked.test(error) && had("unblock", connection.name),

@@ -83,8 +83,8 @@ export class ClientWatch implements ClientTap {
     if (!conversation.isFollowed) return;
     conversation.requests.push(bytes);
     for (let args = conversation.requests.next(); args !== null; args = conversation.requests.next()) {
-      // From here on replies may be left out.
-      if (/^client$/i.test(args[0] ?? "") && /^reply$/i.test(args[1] ?? "")) conversation.isFollowed = false;
+      // From here on replies may be left out, or come without a request.
+      if (/^(client reply|monitor)$/i.test(args.slice(0, 2).join(" "))) conversation.isFollowed = false;
       if (/^client unblock \d+( timeout)?$/i.test(args.length <= 4 ? args.join(" ") : ""))
         this.#unblocks.set(end.host, (this.#unblocks.get(end.host) ?? 0) + 1);
       if (asksElection(args)) this.#options.electionAsked(end.host);

@@ -24,6 +24,7 @@ import {
   timeoutMsOf,
   commandOf,
 } from "./operation.ts";
+import { patienceMs } from "./plan.ts";
 import { checkRevocations, type Revocation } from "./revocations.ts";
 import { dataOf, isSameReply, Specification, type Watched } from "./specification.ts";
 import type { Write } from "./write-order.ts";
@@ -249,7 +250,9 @@ export class Checker {
     // A pop that ends at its timeout during an outage relies on a node that still has its reply.
     const isUnknown =
       hasUnknownOutcome(operation) || (mayBeLost && causes.had("restart", [atMs, operation.answeredMs]));
-    const untilMs = operation.reply === null ? atMs : Math.max(atMs, operation.answeredMs);
+    // During a fault, a node or gateway keeps asking for the reply after its client has gone.
+    const askedMs = causes.had("server", [atMs, atMs]) ? patienceMs : 0;
+    const untilMs = operation.reply === null ? atMs + askedMs : Math.max(atMs, operation.answeredMs);
     if (isUnknown && (!mayBeLost || causes.explain("lost element", operation, [atMs, untilMs]))) return;
     const { endedMs, hasLeft } = operation.connection;
     const end = `the connection was closed at ${endedMs} by the ${hasLeft ? "client" : "server"}`;

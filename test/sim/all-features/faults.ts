@@ -65,16 +65,7 @@ export class Faults {
     if (stormy !== null) storm(stormy);
     this.#isStriking = false;
     whole.network.character = { ...whole.network.character, lossEvery: 0 };
-    // On the slowest networks the clients can send more than the cluster executes, and a change that locks all shards then takes minutes.
-    const pausedMs = whole.time.nowMs + restLimitMs / 3;
-    whole.runUntil(
-      "the load ends",
-      () => this.#runningCount === 0 || whole.time.nowMs > pausedMs,
-      restLimitMs,
-    );
-    this.#context.audience.isPaused = true;
     whole.runUntil("the faults are over", () => this.#runningCount === 0, restLimitMs);
-    this.#context.audience.isPaused = false;
     if (plan.isLasting) await outlastFaults(this.#context);
   }
 

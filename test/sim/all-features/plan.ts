@@ -18,7 +18,12 @@ export type Plan = ReturnType<typeof drawPlan>;
 /** The length of a history is a multiple of the election timeout, and its cost grows with that. */
 const electionTimeoutMsMax = 400;
 /** Long enough for several elections on a network that loses packets. */
-const patientTimeouts = { "leader-wait-timeout": "15000", "proxy-response-timeout": "15000" };
+export const patienceMs = 15_000;
+const patientTimeouts = {
+  "leader-wait-timeout": String(patienceMs),
+  "proxy-response-timeout": String(patienceMs),
+};
+const bytesPerMsMin = 100;
 const standaloneModes = [{ "follower-mode": "standalone" }, { standalone: "yes" }, { standalone: "yes" }];
 const clusterModes = [{}, { "follower-proxy": "yes" }];
 
@@ -53,7 +58,7 @@ export function drawPlan(
     mayPin: !hasClusterClients,
     seesAllKeys: source.seesAllKeys,
   });
-  const swarm = swarmOf(random, { hasLargeValues, isUsual: isLasting || isQuick === true });
+  const swarm = swarmOf(random, { hasLargeValues, hasShards, isUsual: isLasting || isQuick === true });
   const isPatient = !isLasting && draw("patience", 70);
   const shortTimeouts = {
     "leader-wait-timeout": pick(random, ["100", "500"]),
@@ -95,12 +100,13 @@ export function drawPlan(
   };
 }
 
-function swarmOf(random: SeededRandom, { hasLargeValues, isUsual }): Swarm {
+function swarmOf(random: SeededRandom, { hasLargeValues, hasShards, isUsual }): Swarm {
   let swarm: Swarm;
   do swarm = drawSwarm(random.uint32());
   while (swarm.electionTimeoutMs > electionTimeoutMsMax);
   if (isUsual) return withUsualOptions(swarm);
   if (chance(random, 40)) swarm = withLastingLinks(swarm);
+  if (hasShards) swarm = withEnoughThroughput(swarm);
   return hasLargeValues ? forLargeValues(swarm) : swarm;
 }
 
@@ -117,6 +123,12 @@ function withUsualOptions(swarm: Swarm): Swarm {
 /** With this `response-timeout`, links outlast every stall. */
 function withLastingLinks(swarm: Swarm): Swarm {
   return { ...swarm, responseTimeoutMs: 1300, settings: { ...swarm.settings, "response-timeout": "1300" } };
+}
+
+/** On a slower line the clients send more cross-shard transactions than it carries, so that some take minutes and then time out. */
+function withEnoughThroughput({ network, ...swarm }: Swarm): Swarm {
+  const pipeBytes = Math.max(network.pipeBytes, Math.ceil(network.delayMsMax * bytesPerMsMin));
+  return { ...swarm, network: { ...network, pipeBytes } };
 }
 
 /** The tiny windows of the swarm would make a large value take minutes. */

@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 90
     container:
       # .ci/run installs Debian's packages. Scenarios make network namespaces, mounts and cgroups.
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --shm-size 4g
     steps:
       - uses: actions/checkout@v4

@@ -44,8 +44,8 @@ export interface HttpsOptions {
   readonly cert: string;
   readonly key: string;
   readonly ciphers?: string;
-  readonly minVersion: number;
-  readonly maxVersion: number;
+  readonly minVersion: TlsVersion;
+  readonly maxVersion: TlsVersion;
   readonly secureOptions: number;
 }
 
@@ -54,14 +54,13 @@ export function httpsOptionsOf(
   wanted: Omit<ContextOptions, "demand"> & { readonly keyPair: Pick<KeyPair, "chain" | "key"> },
 ): HttpsOptions {
   const { keyPair, ciphers, protocols } = wanted;
-  // The numbers of the protocol: 0x301 is TLS 1.0.
-  const numbers = versionsIn(protocols).map((version) => 0x301 + tlsVersions.indexOf(version));
+  const allowed = versionsIn(protocols);
   return {
     cert: keyPair.chain,
     key: keyPair.key,
     ...(ciphers === "" ? {} : { ciphers }),
-    minVersion: Math.min(...numbers),
-    maxVersion: Math.max(...numbers),
+    minVersion: allowed[0] ?? "TLSv1.2",
+    maxVersion: allowed.at(-1) ?? "TLSv1.3",
     secureOptions: secureOptionsOf(wanted),
   };
 }

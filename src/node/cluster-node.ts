@@ -482,6 +482,15 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
     return this.#member?.replica.stateMachine.keyspace ?? null;
   }
 
+  get begunIndex(): number {
+    const state = this.#member?.replica.stateMachine;
+    return state === undefined ? 0 : state.appliedIndex + Number(state.isWithinEntry);
+  }
+
+  get restoredIndex(): number {
+    return this.#member?.blocked.kept.restoredIndex ?? 0;
+  }
+
   get #member(): ClusterMember | null {
     return this.life.member;
   }

@@ -7,7 +7,8 @@ test("a reader is told when more than 16 MB of changes have pushed out those tha
     clock: { after: () => ({ cancel: () => undefined }), endOfTurn: (callback) => callback() },
     runId: "run",
     revision: () => revision,
-    filledAfter: () => 0,
+    index: () => 0,
+    filledAfter: () => ({ revision: 0, index: 0 }),
     readersChanged: () => undefined,
   });
   const megabyte = "x".repeat(1024 * 1024);
@@ -22,7 +23,13 @@ test("a reader is told when more than 16 MB of changes have pushed out those tha
 
 test("a reader that continues at another replica gets each event once, also one that has not moved the revision", () => {
   const clock = { after: () => ({ cancel: () => undefined }), endOfTurn: (callback) => callback() };
-  const options = { clock, revision: () => 7, filledAfter: () => 0, readersChanged: () => undefined };
+  const options = {
+    clock,
+    revision: () => 7,
+    index: () => 3,
+    filledAfter: () => ({ revision: 0, index: 0 }),
+    readersChanged: () => undefined,
+  };
   const [one, other] = ["one", "other"].map((runId) => new ChangeBuffer({ ...options, runId }));
   let cursor = { bufferId: "one", count: 0, revision: 6 };
   const heard = [];
@@ -40,4 +47,29 @@ test("a reader that continues at another replica gets each event once, also one 
   other.add(["second ltrim"], "logged");
   readFrom(other);
   expect(heard).toEqual(["rpush", "first ltrim", "second ltrim"]);
+});
+
+test("a replica that has restarted within a revision numbers its events as the others do", () => {
+  const clock = { after: () => ({ cancel: () => undefined }), endOfTurn: (callback) => callback() };
+  let index = 1;
+  const options = { clock, revision: () => 7, index: () => index, readersChanged: () => undefined };
+  const restarted = new ChangeBuffer({
+    ...options,
+    runId: "one",
+    filledAfter: () => ({ revision: 7, index: 3 }),
+  });
+  const other = new ChangeBuffer({
+    ...options,
+    runId: "other",
+    filledAfter: () => ({ revision: 0, index: 0 }),
+  });
+  for (; index < 4; index++) other.add([`ltrim ${index}`], "logged");
+  for (const buffer of [restarted, other]) buffer.add(["ltrim 4"], "logged");
+  let cursor;
+  restarted.read({ bufferId: "", count: 0, revision: 0 }, (batch) => ({ cursor } = batch));
+  index++;
+  other.add(["ltrim 5"], "logged");
+  let next;
+  other.read(cursor, (batch) => (next = batch));
+  expect([next.isComplete, next.changes.map(({ texts }) => texts[0])]).toEqual([true, ["ltrim 5"]]);
 });

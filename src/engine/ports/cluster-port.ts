@@ -103,6 +103,10 @@ export interface ClusterPort {
   readonly shardGossip: ShardGossip | null;
   /** The state that this node has applied, for diagnosis only; null before INIT and JOIN. */
   readonly keyspace: Keyspace | null;
+  /** Of the entry that is being applied, or else of the last one that was. */
+  readonly begunIndex: number;
+  /** This process has applied only the entries after this one. */
+  readonly restoredIndex: number;
   /**
    * All members. The leader comes first; while none is known, the one that led last if it is there, or else this node: a
    * cluster client that is shown no node at all gives up. The addresses are those for `link`, or without it the nodes' own.

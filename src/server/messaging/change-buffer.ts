@@ -1,8 +1,8 @@
 // The recent changes of this shard's keys, as this node has applied them, for the nodes of other shards that poll for them (RAFT.CHANGES).
 //
 // Each change has the keyspace's revision, which is the same on all replicas. So a reader whose node has died continues at another one,
-// and gets no change twice. A logged event that has not moved the revision, such as that of an LTRIM which removes nothing, is numbered within
-// that revision. The cursor has the last such number behind the buffer's id, which readers only pass back.
+// and gets no change twice. A logged event that has not moved the revision, such as that of an LTRIM which removes nothing, also has its
+// entry's index and its number in that entry. The cursor has these behind the buffer's id, which readers only pass back.
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import { pollWaitMs } from "../../commands/raft/changes.ts";
@@ -14,11 +14,13 @@ export interface ChangeBufferOptions {
   /** Differs from that of any other process. */
   readonly runId: string;
   readonly revision: () => number;
+  /** Of the last entry that was begun; 0 if all changes move the revision. */
+  readonly index: () => number;
   /**
-   * Given if changes are also added while there is no reader: the revision after which that began. A reader that switches from
-   * another process then misses only the changes up to that revision, and those that were dropped.
+   * Given if changes are also added while there is no reader: the place after which that began. A reader that switches from
+   * another process then misses only the changes up to that place, and those that were dropped.
    */
-  readonly filledAfter?: () => number;
+  readonly filledAfter?: () => Omit<Position, "ordinal">;
   /** `isRead` has changed. */
   readonly readersChanged: () => void;
 }
@@ -26,16 +28,18 @@ export interface ChangeBufferOptions {
 /** Whether an event has moved the revision, and if not, whether all replicas have it. */
 export type Occasion = "change" | "logged" | "local";
 
-export interface Change {
+/** The same on all replicas. The index is 0 for a change, and Infinity for a local event. */
+interface Position {
   readonly revision: number;
-  /** Its place within the revision: 0 for a change, and Infinity for a local event. */
-  readonly rank: number;
+  readonly index: number;
+  readonly ordinal: number;
+}
+
+export interface Change extends Position {
   readonly texts: readonly string[];
   /** Of the write that has made it, if that was forwarded. */
   readonly origin: PassedFrom | null;
 }
-
-type Position = Pick<Change, "rank" | "revision">;
 
 /** A `ChangeBatch` before it is encoded. */
 export interface BufferedBatch extends Omit<ChangeBatch, "texts"> {
@@ -45,6 +49,7 @@ export interface BufferedBatch extends Omit<ChangeBatch, "texts"> {
 /** Beyond this, the older half is dropped. */
 const sizeBytesMax = 16 * 1024 * 1024;
 const changeOverheadBytes = 100;
+const start: Position = { revision: 0, index: 0, ordinal: 0 };
 /** Without a poll for so long, there is no reader. */
 const leaseMs = 10 * pollWaitMs;
 
@@ -55,10 +60,10 @@ export class ChangeBuffer {
   #sizeBytes = 0;
   /** How many changes came before the first that is kept. */
   #droppedCount = 0;
-  /** Changes up to this revision may have been dropped. */
-  #droppedRevision = 0;
-  /** The place of the last logged event that has not moved the revision. */
-  #ranked: Position = { revision: 0, rank: 0 };
+  /** Changes up to this position may have been dropped. */
+  #dropped: Position = start;
+  /** Of the last logged event that has not moved the revision. */
+  #lastLogged: Position = start;
   /** Each answers one poll. */
   readonly #waiting = new Set<() => void>();
   #lease: Timer | null = null;
@@ -74,15 +79,24 @@ export class ChangeBuffer {
 
   add(texts: readonly string[], occasion: Occasion = "change", origin: PassedFrom | null = null): void {
     const revision = this.#options.revision();
-    if (occasion === "logged") this.#ranked = { revision, rank: this.#position.rank + 1 };
-    const rank = occasion === "change" ? 0 : occasion === "logged" ? this.#ranked.rank : Infinity;
-    this.#changes.push({ revision, rank, texts, origin });
+    if (occasion === "logged") {
+      const position = this.#position;
+      this.#lastLogged = { ...position, ordinal: position.ordinal + 1 };
+      this.#changes.push({ ...this.#lastLogged, texts, origin });
+    } else
+      this.#changes.push({
+        revision,
+        index: occasion === "change" ? 0 : Infinity,
+        ordinal: 0,
+        texts,
+        origin,
+      });
     this.#sizeBytes += bytesOf(texts);
     if (this.#sizeBytes > sizeBytesMax) {
       const dropped = this.#changes.splice(0, Math.ceil(this.#changes.length / 2));
       this.#droppedCount += dropped.length;
-      const last = dropped.at(-1)!;
-      this.#droppedRevision = last.revision + Number(last.rank > 0);
+      const { index, ordinal, revision: last } = dropped.at(-1)!;
+      this.#dropped = { revision: last, index, ordinal };
       for (const change of dropped) this.#sizeBytes -= bytesOf(change.texts);
     }
     this.#wakeSoon();
@@ -91,7 +105,7 @@ export class ChangeBuffer {
   /** Changes are missing here: all readers are told so. */
   interrupt(): void {
     this.#droppedCount += this.#changes.length + 1;
-    this.#droppedRevision = this.#options.revision();
+    this.#dropped = this.#position;
     this.#changes = [];
     this.#sizeBytes = 0;
     this.#wakeSoon();
@@ -125,23 +139,27 @@ export class ChangeBuffer {
 
   /** Of all that this node has applied. */
   get #position(): Position {
-    const revision = this.#options.revision();
-    return revision === this.#ranked.revision ? this.#ranked : { revision, rank: 0 };
+    const index = this.#options.index();
+    const ordinal = index === this.#lastLogged.index ? this.#lastLogged.ordinal : 0;
+    return { revision: this.#options.revision(), index, ordinal };
   }
 
   #batchAfter({ bufferId, count, revision }: ChangeCursor): BufferedBatch {
     const { filledAfter, runId } = this.#options;
-    const [id, rank = "0"] = bufferId.split(" ");
-    const read = { revision, rank: Number(rank) };
+    const [id, index, ordinal] = bufferId.split(" ");
+    const read = { revision, index: Number(index ?? 0), ordinal: Number(ordinal ?? 0) };
     const reached = isAfter(this.#position, read) ? this.#position : read;
-    const keptAfter = Math.max(this.#droppedRevision, filledAfter?.() ?? Infinity);
+    // A node of version 0.19 tells no index, and has no events within a revision.
+    const known = index === undefined ? { ...read, index: Infinity } : read;
+    const lacksNone =
+      filledAfter !== undefined &&
+      ![this.#dropped, { ...filledAfter(), ordinal: 0 }].some((lost) => isAfter(lost, known));
     const isComplete = id === runId && count >= this.#droppedCount;
     const unread = id === "" ? [] : this.#changes.slice(isComplete ? count - this.#droppedCount : 0);
-    const nextId = reached.rank === 0 ? runId : `${runId} ${reached.rank}`;
+    const nextId = reached.index === 0 ? runId : `${runId} ${reached.index} ${reached.ordinal}`;
     return {
       cursor: { bufferId: nextId, count: this.#count, revision: reached.revision },
-      // A buffer that begins within a revision may number its events differently.
-      isComplete: isComplete || revision > keptAfter || (revision === keptAfter && read.rank === 0),
+      isComplete: isComplete || lacksNone,
       changes: unread.filter((change) => isAfter(change, read)),
     };
   }
@@ -167,7 +185,8 @@ export class ChangeBuffer {
 }
 
 function isAfter(one: Position, other: Position): boolean {
-  return one.revision > other.revision || (one.revision === other.revision && one.rank > other.rank);
+  if (one.revision !== other.revision) return one.revision > other.revision;
+  return one.index === other.index ? one.ordinal > other.ordinal : one.index > other.index;
 }
 
 function bytesOf(texts: readonly string[]): number {

@@ -22,7 +22,7 @@ export interface ChangePollersOptions {
   /** Changes may have been missed, or will be. */
   readonly missed: () => void;
   /** That shard has dropped changes that this node had not read, or has answered only after `afterStart` had given up on it. */
-  readonly incomplete?: (shardId: string) => void;
+  readonly incomplete?: (shardId: string, isFirst: boolean) => void;
   /** `hearsAll` has become true. */
   readonly began: () => void;
 }
@@ -46,8 +46,8 @@ export class ChangePollers {
   readonly #options: ChangePollersOptions;
   readonly #readers = new Map<string, Reader>();
   readonly #waiting: (() => void)[] = [];
-  /** The slot table's revision at the last poll. */
-  #tableRevision = 0;
+  /** The slot table's revision at the last poll; null if no client wanted changes then. */
+  #tableRevision: number | null = null;
   #isStopped = false;
 
   constructor(options: ChangePollersOptions) {
@@ -57,13 +57,13 @@ export class ChangePollers {
   /** Starts and ends readers as clients and shards come and go. Cheap. */
   poll(): void {
     const { cluster, followerMode, isWanted, missed } = this.#options;
-    const isOn = isWanted() && !this.#isStopped && followerMode() === "standalone";
-    const shard = isOn && cluster.shards !== null ? cluster.keyspace!.shard : null;
-    if (shard === null && this.#readers.size === 0) return;
-    const hasMigrated = this.#readers.size > 0 && shard?.table.revision !== this.#tableRevision;
-    this.#tableRevision = shard?.table.revision ?? 0;
+    const own = isWanted() && !this.#isStopped && cluster.shards !== null ? cluster.keyspace!.shard : null;
+    const revision = own?.table.revision ?? null;
     // A key of this shard may have migrated to a shard whose changes are not being received.
-    if (hasMigrated && !this.hearsAll) missed();
+    if (this.#tableRevision !== null && revision !== this.#tableRevision && !this.hearsAll) missed();
+    this.#tableRevision = revision;
+    const shard = own !== null && followerMode() === "standalone" ? own : null;
+    if (shard === null && this.#readers.size === 0) return;
     for (const id of this.#readers.keys()) {
       if (shard?.remoteShards.has(id) === true) continue;
       this.#readers.delete(id);
@@ -102,8 +102,9 @@ export class ChangePollers {
     const address = reader.state === "hearing" ? reader.address : nodes[failureCount % nodes.length]?.address;
     if (address === undefined || cluster.shards === null) return this.#answered(reader, null);
     reader.address = address;
-    // A first poll is answered at once.
-    const timeoutMs = (cursor.bufferId === "" ? 0 : pollWaitMs) + 2 * config.get("election-timeout");
+    // A first poll is answered at once, and clients wait for it.
+    const electionMs = config.get("election-timeout");
+    const timeoutMs = reader.state === "starting" ? electionMs : pollWaitMs + 2 * electionMs;
     const isMarked = kind === "keys" && rulesAt(cluster.shards.levelOf(shardId)).marksChanges;
     const args = changesArgs(shardId, kind, cursor, isMarked ? cluster.nodeId : null);
     cluster.shards.poll(address, args, timeoutMs, (answer) => {
@@ -122,7 +123,7 @@ export class ChangePollers {
       const hasGap = !batch.isComplete && reader.state !== "starting";
       if (hasGap) missed();
       const isFirst = reader.cursor.bufferId === "";
-      if (isFirst ? reader.state === "failing" : !batch.isComplete) incomplete?.(reader.shardId);
+      if (isFirst ? reader.state === "failing" : !batch.isComplete) incomplete?.(reader.shardId, isFirst);
       Object.assign(reader, { state: "hearing", cursor: batch.cursor, failureCount: 0 });
       const texts = kind === "keys" && !isMarked ? markedKeysOfPlain(batch.texts, !hasGap) : batch.texts;
       if (texts.length > 0) heard(texts);

@@ -49,9 +49,13 @@ export class ShardChanges implements ChangesPort {
     const revision = (): number => cluster.keyspace?.revision ?? 0;
     this.#options = options;
     this.#followerMode = watchFollowerMode(options.config, cluster);
-    this.keys = new ChangeBuffer({ ...options, revision });
-    const filledAfter = (): number => cluster.keyspace?.loadedRevision ?? 0;
-    this.#events = new ChangeBuffer({ ...options, revision, filledAfter });
+    this.keys = new ChangeBuffer({ ...options, revision, index: () => 0 });
+    this.#events = new ChangeBuffer({
+      ...options,
+      revision,
+      index: () => cluster.begunIndex,
+      filledAfter: () => ({ revision: cluster.keyspace?.loadedRevision ?? 0, index: cluster.restoredIndex }),
+    });
     const missed = (): void => {
       tracking.changesMissed();
       options.clock.endOfTurn(() => tracking.send());
@@ -73,7 +77,8 @@ export class ShardChanges implements ChangesPort {
       isWanted: () => this.#eventNames.size > 0,
       heard: (texts) => subscriptions.publishFromElsewhere(texts),
       missed: () => undefined,
-      incomplete: (shardId) => {
+      incomplete: (shardId, isFirst) => {
+        if (isFirst && options.config.get("notify-keyspace-events").size === 0) return;
         // Older builds call a batch incomplete whenever another node answers.
         if (!rulesAt(cluster.shards?.levelOf(shardId) ?? 0).reportsChangeGaps) return;
         options.gaps.disconnect((kind, name) => this.#eventNames.has(`${kind} ${name}`));

@@ -163,6 +163,38 @@ test("a subscriber that was confirmed while another shard was unreachable is dis
   expect(subscriber.ask("PING")).toEqual(["lost"]);
 });
 
+test("a subscriber stays connected after an outage of another shard if notifications are off", () => {
+  const world = new StandaloneWorld([1, 1]);
+  const subscriber = world.connect("an1", "HELLO 3");
+  const heal = world.whole.network.cut("bn1", "an1");
+  subscriber.subscribe("__keyevent@0__:set");
+  heal();
+  world.whole.run(3000);
+  expect(subscriber.ask("PING")).toEqual(["PONG"]);
+});
+
+test("a subscriber is disconnected if a snapshot has replaced a notification that changed no data", () => {
+  const { world, subscriber } = notifiedWorld([1, 1], "ltrim");
+  const [machine] = world.shards[1].machines;
+  const writer = world.connect("bn1", "RPUSH {b}l 1");
+  world.whole.run(100);
+  const heal = world.whole.network.cut("bn1", "an1");
+  writer.ask("LTRIM {b}l 0 -1", "SAVE");
+  machine.kill();
+  heal();
+  machine.start();
+  world.whole.run(5000);
+  expect(subscriber.ask("PING")).toEqual(["lost"]);
+});
+
+test("a missing key is invalidated when its slot leaves a node that tracks only its own shard", () => {
+  const world = new StandaloneWorld([1, 1], { settings: { "follower-mode": "proxy" } });
+  const cache = world.connect("an1", "HELLO 3", "CLIENT TRACKING ON", "GET {a}k");
+  world.migrate("a", 1);
+  world.whole.run(100);
+  expect(cache.takePushes()).toEqual(["[invalidate, [{a}k]]"]);
+});
+
 test("notifications of another shard arrive once and in order when the polled node dies", () => {
   const { world, subscriber, keysHeard } = notifiedWorld([1, 3], "set");
   const writer = world.connect("an1");

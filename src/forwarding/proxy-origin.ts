@@ -163,6 +163,11 @@ export class ProxyOrigin {
     return this.#clients.byRequest.size;
   }
 
+  /** How many clients have requests whose link was lost, and whose outcomes are not known yet. */
+  get lostCount(): number {
+    return this.#clients.lost.size;
+  }
+
   /** How many requests of the requester have been taken, and neither answered nor handed back. */
   openCountOf(requester: Requester): number {
     return this.#clients.byRequester.get(requester)?.outstanding.length ?? 0;

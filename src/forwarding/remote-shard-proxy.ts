@@ -171,7 +171,10 @@ export class RemoteShardProxy {
   }
 
   /** Counts of outstanding and failed requests, for INFO. */
-  get counts(): Pick<ProxyOrigin, "failedRequests" | "failedResponses" | "outstandingCount" | "requests"> {
+  get counts(): Pick<
+    ProxyOrigin,
+    "failedRequests" | "failedResponses" | "lostCount" | "outstandingCount" | "requests"
+  > {
     return this.#origin;
   }
 

@@ -5,7 +5,8 @@ import { randomStream } from "./random-stream.ts";
 
 test("no two parts of the simulator draw the same numbers, from one seed or from different ones", () => {
   const names = sourceFiles("test/sim")
-    .filter(({ path }) => !path.includes("/random-stream."))
+    // The families of faults use a number from their history's stream in place of the seed.
+    .filter(({ path }) => !path.includes("/random-stream.") && !path.endsWith("all-features/faults.ts"))
     .flatMap(({ text }) =>
       Array.from(text.matchAll(/\brandomStream\((?:[^,]+, "(.+?)")?/g), (call) => call[1]),
     );

@@ -25,7 +25,7 @@ import type { FaultContext } from "./fault-context.ts";
 import { Faults } from "./faults.ts";
 import { describeOperation } from "./operation.ts";
 import { Parts } from "./parts.ts";
-import { drawPlan, type Plan } from "./plan.ts";
+import { drawPlan, patienceMs, type Plan } from "./plan.ts";
 import { type Setting, settings } from "./settings.ts";
 import { SideWorkloads } from "./side-workloads.ts";
 import { writesOf } from "./write-order.ts";
@@ -263,10 +263,18 @@ class History {
     const stoppedMs = whole.time.nowMs;
     // A link that has stalled may not have been given up yet.
     whole.run(this.#causes.aftermathMs);
+    // A node that cannot learn the outcome of a blocking command gives it up after `leader-wait-timeout`.
+    const isInDoubt = () =>
+      whole.time.nowMs < stoppedMs + patienceMs + this.#causes.aftermathMs &&
+      whole.running.some(({ process: { node } }) =>
+        [node.member?.proxyOrigin, node.member?.sharding.proxy.counts].some((each) => each?.lostCount > 0),
+      );
     // Blocked commands that can be served are served now.
     for (
       let revision = -1;
-      revision !== (revision = this.#revision) || clients.some(({ awaited }) => awaited !== null);
+      revision !== (revision = this.#revision) ||
+      clients.some(({ awaited }) => awaited !== null) ||
+      isInDoubt();
     ) {
       for (const client of clients) client.checkConnection();
       const { nowMs } = whole.time;

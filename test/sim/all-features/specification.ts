@@ -14,6 +14,7 @@ import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts"
 import { isString, type Value } from "../../../src/values/value.ts";
 import { contentOf } from "../../support/value-content.ts";
 import { KeyWatch } from "../../../src/server/messaging/key-watch.ts";
+import { isEndless } from "./call-source.ts";
 import { isForeignKey } from "./features.ts";
 import { type Args, commandOf, commands, type Operation } from "./operation.ts";
 import { textOf } from "../world/virtual-client.ts";
@@ -99,7 +100,9 @@ export class Specification {
     savepoint?.rollBack();
     const publishes = expected.kind !== "nil" && operation.calls.some((args) => args.some(isPublish));
     // Within that savepoint, a limit has not stopped the whole operation. It does now, so nothing changes.
-    if (reply.kind === "error" && errorsIn(expected).some((text) => reply.text.endsWith(text)) && !isSame)
+    const mayBeStopped =
+      operation.calls.some(isEndless) || errorsIn(expected).some((text) => reply.text?.endsWith(text));
+    if (reply.kind === "error" && mayBeStopped && !isSame)
       return isSameReply(operation, this.run(operation, watched), reply) ? null : textOf(expected);
     if (!isSame) return textOf(expected);
     return !publishes && (after === null || Bun.deepEquals(after, dataOf([keyspace]))) ? null : "a change";

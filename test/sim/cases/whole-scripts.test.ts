@@ -156,8 +156,8 @@ test("an element is not lost with a client that disconnects while it is served",
     client.close();
     return world.whole.time.nowMs - startMs;
   };
-  // A reply that is on its way when the client leaves is lost in Redis too.
-  const lastMs = serve(Infinity) - 2;
+  // A reply that is on its way when the client leaves is lost in Redis too. A simulated node also notices nothing during its last sync.
+  const lastMs = serve(Infinity) - 2 - 3.1;
   expect(lastMs).toBeGreaterThan(4);
   for (let delayMs = 0; delayMs < lastMs; delayMs += 0.5) {
     serve(delayMs);

@@ -183,7 +183,9 @@ export class ProgressCheck {
         `vlot doctor does not name ${missed.map(({ name }) => name).join(" and ")}: ${JSON.stringify(texts)}`,
       );
     const hasSlowLinks = "slow-node" in this.counts;
-    if (broken.length === 0 && !hasSlowLinks && texts.some((text) => !/gateway/i.test(text)))
+    // As in Redis, a snapshot that an earlier shortage of disk space has failed is reported until the next one.
+    const isExpected = (text: string): boolean => /gateway|failed to write its last snapshot/i.test(text);
+    if (broken.length === 0 && !hasSlowLinks && !texts.every(isExpected))
       throw new Error(`vlot doctor reports a shard without faults: ${JSON.stringify(texts)}`);
   }
 }

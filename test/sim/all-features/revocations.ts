@@ -39,8 +39,8 @@ export function checkRevocations(connection: Connection, run: RevokingRun): void
   const isServed = (operation: Operation): boolean => {
     const { calls, kind } = operation;
     if (kind === "message") return isLate(run.published.find(({ text }) => text === calls[0][1]).publisher);
-    // As in Redis, a changed key fails an EXEC before the permissions of its commands are checked again.
-    const hasFailed = kind === "transaction" && operation.reply?.kind === "nil";
+    // A node that is behind forwards an EXEC, which a changed key fails before the permissions of its commands are checked.
+    const hasFailed = kind === "transaction" && operation.reply?.kind === "nil" && !target.startsWith("g");
     if (hasFailed || isUnblocked(operation, run.causes)) return false;
     return (
       isOnData(operation) && isLate(operation) && !hasUnknownOutcome(operation) && errorOf(operation) === null

@@ -11,6 +11,7 @@ import { VirtualStore } from "./virtual-store.ts";
 
 const archiveEvery = 3;
 const restoreCount = 5;
+const handoverCount = 12;
 const catchUpMsMax = 30_000;
 
 export class ArchiveTrial {
@@ -64,7 +65,9 @@ export class ArchiveTrial {
           at > 0 && owned?.some((own, slot) => (own === null) !== (log[at - 1].owned[slot] === null)),
       ),
     );
-    const times = [...pick([...logs.values()].flat(), restoreCount), ...pick(handovers, restoreCount)];
+    // The first handovers spread the slots before they have keys.
+    const last = handovers.map(({ stampMs }) => Math.ceil(stampMs)).sort((one, other) => one - other);
+    const times = [...pick([...logs.values()].flat(), restoreCount), ...last.slice(-handoverCount)];
     for (const atMs of [Infinity, ...times]) {
       const target = { ...newestState, atMs };
       try {

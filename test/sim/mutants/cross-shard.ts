@@ -56,7 +56,7 @@ export const crossShard: readonly Mutant[] = [
     file: "coordination/cross-shard/pipeline-trial.ts",
     find: "      this.callCount = at;\n",
     replace:
-      "      this.callCount = at;\n      for (const [id, { count }] of trials) counts.set(id, count);\n",
+      "      this.callCount = at;\n      for (const [id, { count }] of trials) endings.get(id).triedCount = count;\n",
   }),
   mutant("rollback-leaves-write", "a key that a script has created stays when the script is rolled back", {
     file: "keyspace/savepoint/savepoint.ts",

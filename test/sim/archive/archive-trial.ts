@@ -66,7 +66,7 @@ export class ArchiveTrial {
       ),
     );
     // The first handovers spread the slots before they have keys.
-    const last = handovers.map(({ stampMs }) => Math.ceil(stampMs)).sort((one, other) => one - other);
+    const last = handovers.map(({ stampMs }) => Math.ceil(stampMs)).sort((one, next) => one - next);
     const times = [...pick([...logs.values()].flat(), restoreCount), ...last.slice(-handoverCount)];
     for (const atMs of [Infinity, ...times]) {
       const target = { ...newestState, atMs };

@@ -184,8 +184,8 @@ export class ProgressCheck {
       );
     const hasSlowLinks = "slow-node" in this.counts;
     // As in Redis, a snapshot that an earlier shortage of disk space has failed is reported until the next one.
-    const isExpected = (text: string): boolean => /gateway|failed to write its last snapshot/i.test(text);
-    if (broken.length === 0 && !hasSlowLinks && !texts.every(isExpected))
+    const expected = /gateway|failed to write its last snapshot/i;
+    if (broken.length === 0 && !hasSlowLinks && texts.some((text) => !expected.test(text)))
       throw new Error(`vlot doctor reports a shard without faults: ${JSON.stringify(texts)}`);
   }
 }

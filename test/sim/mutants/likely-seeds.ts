@@ -59,6 +59,7 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   "passed-write-not-noticed": 7,
   "piece-in-doubt": 22,
   "piece-out-of-order": 54,
+  "pipeline-passes-script": 2,
   "promise-does-not-bind-itself": 21,
   "proxy-sends-again": 3,
   "query-sees-index-changes": 5,

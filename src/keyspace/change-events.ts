@@ -68,6 +68,8 @@ export type SubscriberRole = (typeof roles)[number];
 export class ChangeEvents {
   /** Filled by `Timeline` before it calls `announce` or `announceNotice`. */
   readonly next = new ChangeEvent();
+  /** Whether the read of a missing key is an event. */
+  announcesMisses = true;
   readonly #byRole: (ChangeSubscriber | null)[] = roles.map(() => null);
   #subscribers: readonly ChangeSubscriber[] = [];
 

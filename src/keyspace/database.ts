@@ -142,7 +142,8 @@ export class Database {
     if (entry !== undefined) this.#counters.hits++;
     else {
       this.#counters.misses++;
-      if (tellsOfMiss && this.#timeline.changes.origin === "command")
+      const { announcesMisses, origin } = this.#timeline.changes;
+      if (tellsOfMiss && announcesMisses && origin === "command")
         this.#timeline.observer?.keyMissed(this.index, asString(key));
     }
     return entry;

@@ -45,6 +45,8 @@ export interface Claim {
 export interface Caller {
   /** The id of the ACL user (engine/permissions/user-id.ts); "" for the node itself, which may do all. */
   readonly user: string;
+  /** Only for a prepared part of a cross-shard transaction: `permissionsOfCaller` at its PREPARE. A later change of the user does not count. */
+  readonly permissions?: string;
   /** More memory than `maxmemory` was in use when the leader logged the command: none may need more. */
   readonly noMemory: boolean;
   /** With `noMemory`: the cause is not the memory, but a disk that is nearly full. From feature level 17 on. */

@@ -60,7 +60,7 @@ import { growthLimitsOf } from "../../shard-entries/cross-shard/growth-limits.ts
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { homeForPop, homeReplyLimitOf, refusalOfReply, travelBytesMaxOf } from "./held-replies.ts";
 import { idDigits, type Rounds } from "./rounds.ts";
-import { abortOn, ask, askAll, callsOf, decoded, type Session } from "./session.ts";
+import { abortOn, ask, askAll, callsOf, decoded, rulesOfAllShards, type Session } from "./session.ts";
 import { withKindOfShortage } from "./shortages.ts";
 
 /** What the attempts of one transaction have found out for the next. */
@@ -106,6 +106,8 @@ export class TwoPhaseCommit {
   readonly #unsent = new Set<ShardId>();
   /** A COMMIT has been sent, and nothing has shown that it is void. */
   #mayBeCommitted = false;
+  /** The calls within a script are checked only when they run, which may be after the decision. */
+  readonly #fixesPermissions: boolean;
 
   constructor(attempt: Attempt, findings: Findings) {
     const { clock, random, time } = attempt.session;
@@ -117,6 +119,9 @@ export class TwoPhaseCommit {
     this.#giveUpAtMs = waitMsMax === null ? null : this.#startedMs + waitMsMax;
     this.id = findings.rounds?.nextId(startMs) ?? `${startMs}-${randomHex(random, idDigits)}`;
     this.#renewal = new LockRenewal(attempt.session, this.id, findings.pace);
+    this.#fixesPermissions =
+      rulesOfAllShards(attempt.session).fixesPermissions &&
+      foundCalls(attempt.session.commands, attempt.plan.steps).some(({ command }) => command.runsOthers);
   }
 
   *run(): Task<AttemptResult> {
@@ -242,6 +247,7 @@ export class TwoPhaseCommit {
       ...opening,
       id: this.id,
       home,
+      fixesPermissions: this.#fixesPermissions,
       needsMemory: foundCalls(session.commands, written).some(needsMemory),
       probes: stepsOf(plan.probes, shardId),
       sent: keys.filter((key, at) => gathering?.values?.certain.has(idOfKey(key)) ?? !isOverwritten[at]),
@@ -286,6 +292,9 @@ export class TwoPhaseCommit {
     const all = [...this.#prepared.values()];
     // The key has expired for one shard's clock, and not yet for its own.
     if (all.some(({ expiryMs }) => expiryMs !== 0 && expiryMs <= clockMs)) return "again";
+    // A change of the user has reached only some shards. The commands of a pipeline may each have their own permissions.
+    if (plan.isPipeline !== true && new Set(all.map(({ permissionsCrc }) => permissionsCrc)).size > 1)
+      return "later";
     if (plan.isClusterWide) {
       const { size } = owners;
       for (const owner of all.flatMap((prepared) => prepared.owners))
@@ -397,8 +406,9 @@ export class TwoPhaseCommit {
     this.#hear(decided.clockMs);
     session.counts.commits++;
     const steps = verdict.runsSteps ? [...plan.steps, ...verdict.late] : verdict.late;
-    const known = knownReplies(steps, plan.home, decided);
-    // The keys stay locked until their shard has finished, so the client need not wait for that.
+    // The keys stay locked until their shard has finished, so the client waits for that only if there are notifications.
+    const mayNotify = session.config.get("notify-keyspace-events").size > 0;
+    const known = mayNotify ? null : knownReplies(steps, plan.home, decided);
     if (known !== null) startTask(this.#finishUnheard(decided, endings));
     const byShard = known ?? (yield* this.#finish(decided, endings));
     // Pipelines keep their throughput. Those of tracking clients do not come here.

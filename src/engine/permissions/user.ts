@@ -104,6 +104,11 @@ export class User {
     return [words.join(" "), ...this.selectors.map(({ text }) => text)].join(selectorSeparator);
   }
 
+  /** As `keptText`, but without what only concerns logins. */
+  get permissionsText(): string {
+    return ["off", ...this.selectors.map(({ text }) => text)].join(selectorSeparator);
+  }
+
   /** As rules in the order and form of ACL LIST: Valkey's if it has rules about databases, and else that of Redis 7.2. */
   get listedText(): string {
     const { hasDatabaseRules } = this;

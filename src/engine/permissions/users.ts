@@ -29,14 +29,14 @@ export class Users {
     const built = this.#built.get(name);
     if (built !== undefined && built.text === text) return built.user;
     if (this.#built.size > this.#definitions.count("user") + staleCountMax) this.#built.clear();
-    const user = this.#build(name, text);
+    const user = this.build(name, text);
     this.#built.set(name, { text, user });
     return user;
   }
 
   /** A user of this name to change: as it is now, or as one begins. */
   draft(name: string): User {
-    return this.#build(name, this.#definitions.get("user", name));
+    return this.build(name, this.#definitions.get("user", name));
   }
 
   /** In the order of their bytes. */
@@ -55,7 +55,8 @@ export class Users {
     });
   }
 
-  #build(name: string, text: string | undefined): User {
+  /** From a text as `User.keptText`; without one, as a user begins. */
+  build(name: string, text: string | undefined): User {
     const user =
       text === undefined ? User.initial(name, this.#table) : User.fromKeptText(name, text, this.#table);
     user.definitions = this.#definitions;
@@ -90,7 +91,15 @@ export function dropWaitersOf(context: DataContext, name: string): void {
  * null when everything is allowed. Ask once, then `denialFor` for each command.
  */
 export function restrictedCaller({ caller, keyspace, commands }: DataContext): User | null {
-  return restrictedUser(caller.user, usersOf(keyspace.definitions, commands));
+  const { permissions, user } = caller;
+  if (permissions === "") return null;
+  const users = usersOf(keyspace.definitions, commands);
+  return permissions === undefined ? restrictedUser(user, users) : users.build(userNameOf(user), permissions);
+}
+
+/** What the caller may do now, as a text that is equal on all shards that have the same user. It is empty if everything is allowed. */
+export function permissionsOfCaller(context: DataContext): string {
+  return restrictedCaller(context)?.permissionsText ?? "";
 }
 
 /**

@@ -26,9 +26,8 @@ import {
   readCommit,
   readLastEnding,
 } from "./messages.ts";
-import { denialOf, answerTexts, entryFacts, openEntry, readFacts } from "./parts.ts";
-import { foundCalls, isScript } from "../../engine/slots/named-keys.ts";
-import { runPart, scopeOf, type StoredPart, storedPartOf } from "./stored-parts.ts";
+import { answerTexts, entryFacts, openEntry, readFacts } from "./parts.ts";
+import { runPart, type StoredPart, storedPartOf } from "./stored-parts.ts";
 
 /** An entry's answer apart from the outcome, which is read from the state; or an error. */
 type Result =
@@ -133,22 +132,12 @@ function decide(
 
 function runAtHome(context: DataContext, part: StoredPart, message: Commit): GatheredResult {
   const ending = message.endings.get(part.home)!;
-  const denial = denialSincePrepare(context, part, ending.atMs);
-  if (denial !== null) return { replies: [], changes: new Map(), failure: denial };
   if (message.isGathered === true) return new GatheredRound(context, part, message).run(ending.atMs);
   // Only a round can be rolled back.
   if (message.readOnly != null)
     return { replies: [], changes: new Map(), failure: crossShardErrors.gatewayMayNotChange };
   if (message.gathered.length > 0) return runGathered(context, part, ending.atMs, message);
   return { ...runPart(context, part, ending, false), changes: new Map() };
-}
-
-/** The calls of a script are checked when they run. If the user has changed since the PREPARE, only the other commands would take effect. */
-function denialSincePrepare(context: DataContext, part: StoredPart, atMs: number): string | null {
-  const { commands, keyspace } = context;
-  if (!keyspace.rules.undoesOperations || part.isPipeline || part.calls.length < 2) return null;
-  if (!foundCalls(commands, part.calls).some(isScript)) return null;
-  return context.within(scopeOf(context, part, atMs, ""), () => denialOf(context, part.calls));
 }
 
 /** As `Transactions.end`. After a reservation, the clients that are blocked on its key are tried again. */

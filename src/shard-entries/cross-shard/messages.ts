@@ -80,6 +80,8 @@ export interface Prepare extends Opening {
   readonly givesWay?: boolean;
   /** Set if the keys that are not in `sent` are wanted as stubs. */
   readonly stubRequest?: StubRequest | null;
+  /** The part is to run with the permissions that its user has now. From feature level 20 on. */
+  readonly fixesPermissions?: boolean;
 }
 
 export interface StubRequest {
@@ -159,6 +161,8 @@ export interface Prepared {
   readonly limit?: GrowthLimit | undefined;
   /** The size of the replies when the calls were tried. It is written first, and only for a request with a reply limit. */
   readonly replyBytes?: number | undefined;
+  /** For `Prepare.fixesPermissions`: the CRC-32 of those permissions. It is written behind `replyBytes`. */
+  readonly permissionsCrc?: number | undefined;
 }
 
 /** What the home may make of a shard's keys, in bytes as MEMORY USAGE counts them. */
@@ -262,9 +266,13 @@ export function readOpening(reader: TextReader): Opening {
   return { isWhole, keys, checked, watched, ...readPartCalls(reader) };
 }
 
+const permissionsWord = "permissions";
+
 /** The id is the last argument. */
 export function prepareArgs(clockMs: number, prepare: Prepare): readonly string[] {
-  const writer = openingWriter("raft.prepare", clockMs, prepare).text(prepare.home).flag(prepare.needsMemory);
+  const writer = openingWriter("raft.prepare", clockMs, prepare);
+  if (prepare.fixesPermissions === true) writer.text(permissionsWord);
+  writer.text(prepare.home).flag(prepare.needsMemory);
   writer.calls(prepare.probes).keys(prepare.sent).number(prepare.sentBytesMax).keys(prepare.overwritten);
   if (roundOf(prepare.id) !== null)
     writer
@@ -281,6 +289,7 @@ export function prepareArgs(clockMs: number, prepare: Prepare): readonly string[
 export function readPrepare(reader: TextReader, id: string): Prepare {
   return {
     ...readOpening(reader),
+    fixesPermissions: reader.skips(permissionsWord),
     home: reader.text(),
     needsMemory: reader.flag(),
     probes: reader.calls(),
@@ -308,6 +317,7 @@ const noStubs: Prepared["stubbed"] = { stubs: [], guessedBytes: 0 };
 export function preparedTexts(prepared: Prepared): readonly string[] {
   const writer = new TextWriter();
   if (prepared.replyBytes !== undefined) writer.text(replyBytesWord).number(prepared.replyBytes);
+  if (prepared.permissionsCrc !== undefined) writer.text(permissionsWord).number(prepared.permissionsCrc);
   writer.text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
   writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
   writer.keys(prepared.existing).textList(prepared.owners);
@@ -327,9 +337,11 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
 /** The inverse of `preparedTexts`. */
 export function readPrepared(reader: TextReader): Prepared {
   const replyBytes = reader.skips(replyBytesWord) ? reader.number() : undefined;
+  const permissionsCrc = reader.skips(permissionsWord) ? reader.number() : undefined;
   const outcome = reader.text();
   const prepared: Prepared = {
     ...(replyBytes !== undefined && { replyBytes }),
+    ...(permissionsCrc !== undefined && { permissionsCrc }),
     outcome: outcome === "prepared" || outcome === "changed" ? outcome : "stale",
     clockMs: reader.number(),
     expiryMs: reader.number(),

@@ -16,6 +16,7 @@ import type { Shard } from "../../shard-state/shard.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
+import { permissionsOfCaller } from "../../engine/permissions/users.ts";
 import { foundCalls, lockedNamesOf, namedKeysOf } from "../../engine/slots/footprint.ts";
 import { keysTakenByCall } from "../../engine/slots/reserved-keys.ts";
 import { roundOf, startMsOf, transactionAgeMsMax } from "../../shard-state/transactions.ts";
@@ -59,7 +60,7 @@ export const prepareCommand = dataCommand({
     if (refusal !== null) return reply.error(refusal);
     const clockMs = Math.ceil(keyspace.clockMs);
     const outcome = outcomeOf(context, shard, prepare);
-    const probes = outcome === "prepared" ? runCalls(context, prepare.probes, 2) : [];
+    const probes = outcome === "prepared" ? runProbes(context, prepare) : [];
     const { replyBytesMax } = context.caller;
     // A later call may reply with the element that a probe has read.
     if (replyBytesMax !== undefined && bytesOfTexts(probes) > replyBytesMax)
@@ -83,6 +84,7 @@ const notTried: PartResult = { replies: [], failure: null };
 function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string | null {
   const { keyspace, caller } = context;
   if (keyspace.following !== null) return errors.following;
+  if (prepare.fixesPermissions === true && !keyspace.rules.fixesPermissions) return errors.syntax;
   const fenced = prepare.isWhole ? fencedSlotOf(shard) : null;
   if (fenced !== null) return shardErrors.slotMigrating(fenced);
   if (meetsReservation(context, shard, prepare)) return crossShardErrors.keyReserved;
@@ -126,6 +128,17 @@ function outcomeOf(context: DataContext, { transactions }: Shard, prepare: Prepa
   return watched.some((key) => hasChanged(context.keyspace, key)) ? "changed" : "prepared";
 }
 
+/** They are not the client's reads, so a missing key causes no `keymiss` notification. */
+function runProbes(context: DataContext, { probes }: Prepare): readonly string[] {
+  const { changes } = context.keyspace;
+  changes.announcesMisses = false;
+  try {
+    return runCalls(context, probes, 2);
+  } finally {
+    changes.announcesMisses = true;
+  }
+}
+
 function asOfMsOf({ stubRequest }: Prepare): number {
   return stubRequest?.asOfMs ?? 0;
 }
@@ -135,7 +148,8 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare, probes: read
   const { id, home, isWhole, keys, sent, stubRequest } = prepare;
   assert(!shard.transactions.ended.has(id), "a transaction that has ended not to be prepared again");
   const part = new TextWriter().text(caller.user).flag(caller.noMemory);
-  const { texts } = writePartCalls(part, prepare);
+  const permissions = prepare.fixesPermissions === true ? [permissionsOfCaller(context)] : [];
+  const texts = writePartCalls(part, prepare).texts.concat(permissions);
   const names = lockedNamesOf(keyspace.pins, withLinkedKeys(keyspace, keys));
   // A part that only publishes has a lock too, for which subscribers wait (message-waits.ts).
   if (prepare.isPipeline && names.length === 0) names.push(keyspace.rules.locksMessagesById ? id : "");
@@ -151,7 +165,8 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare, probes: read
       : keys)
     if (keyspace.db(dbIndex).peek(key, true) === undefined) keyspace.db(dbIndex).remove(key);
   if (context.reply === noReply) return nothingFound;
-  const report = (): Found => ({ ...reportOf(context, shard, prepare), probes });
+  const [permissionsCrc] = permissions.map((text) => Bun.hash.crc32(text));
+  const report = (): Found => ({ ...reportOf(context, shard, prepare), probes, permissionsCrc });
   return asOfMs === 0 ? report() : keyspace.atTime(asOfMs, report);
 }
 

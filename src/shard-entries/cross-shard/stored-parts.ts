@@ -38,7 +38,13 @@ export function storedPartOf(id: string, part: PreparedPart, level: number): Sto
     mayRunLong: true,
     seesOneServer: rulesAt(level).logsStandaloneClients,
   };
-  return { ...part, id, caller, ...readPartCalls(reader) };
+  const calls = readPartCalls(reader);
+  return {
+    ...part,
+    id,
+    caller: reader.isAtEnd ? caller : { ...caller, permissions: reader.text() },
+    ...calls,
+  };
 }
 
 /** The user for whom the part was prepared. */

@@ -184,6 +184,7 @@ const quit = localCommand({
   since: "1.0.0",
   deprecated: { since: "7.2.0", replacedBy: "closing the connection" },
   isAllowedForSubscribers: true,
+  changesSubscriptions: "ends-all",
   controlsTransaction: true,
   run({ reply, client }) {
     reply.ok();
@@ -197,6 +198,7 @@ const reset = localCommand({
   summary: "Puts the connection back into the state of a new one.",
   since: "6.2.0",
   isAllowedForSubscribers: true,
+  changesSubscriptions: "ends-all",
   controlsTransaction: true,
   run({ client }) {
     client.reset();

@@ -259,8 +259,8 @@ export interface LocalCommand extends CommandFacts {
    * run or are answered. `for-messages`: replies follow without further commands.
    */
   readonly needsConnection?: "for-state" | "for-messages";
-  /** It subscribes or unsubscribes. */
-  readonly changesSubscriptions?: true;
+  /** It subscribes or unsubscribes. `ends-all`: it does something else, which ends the client's subscriptions. */
+  readonly changesSubscriptions?: true | "ends-all";
   /** A subscriber in RESP2 may send it besides those that change subscriptions. */
   readonly isAllowedForSubscribers?: true;
   /** Only a cluster client or tool sends it. Other clients send CLUSTER INFO to find out what the server is. */

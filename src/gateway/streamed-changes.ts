@@ -69,6 +69,18 @@ export class StreamedChanges implements MessageSource {
     return this.#hasGap && this.#behindGap.push(done) > 0;
   }
 
+  afterOtherShards(done: () => void): boolean {
+    const { clock, config, links } = this.#options;
+    const others = this.streams.filter(({ kinds }) => kinds === "local");
+    const sync = { args: ["sync"], waitMs: config.get("election-timeout") / 2, limitsReply: true };
+    let openCount = others.length;
+    for (const { watch } of others)
+      links().requests.askLeader({ ...sync, link: () => watch.link, confirm: links().confirm }, () => {
+        if (--openCount === 0) clock.endOfTurn(done);
+      });
+    return others.length > 0;
+  }
+
   get #hasGap(): boolean {
     return this.streams.some(({ hasGap }) => hasGap);
   }

@@ -39,6 +39,8 @@ export const changesCommand = localCommand({
   internal: true,
   syntax: "shard-id kind buffer-id count:int revision:int [node-id:int]",
   isAllowedForNodes: true,
+  // A subscriber must not get the notifications of earlier writes, which this node may have yet to apply.
+  readsReplicated: (_, [, , kind, bufferId]) => kind === "events" && bufferId === "",
   run({ client, cluster, config, reply, server }, [, shardId, kind, bufferId = "", ...numbers]) {
     const [count = null, revision = null, readerId = null] = numbers.map((text) => parseSafeInteger(text));
     const insecure = nodeRefusal(client, config);

@@ -12,6 +12,7 @@ import type { LocalCommand } from "../../engine/command.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
+import { mayMatchEvents } from "../messaging/shard-changes.ts";
 import type { Client } from "./client.ts";
 
 /** A catch-up that holds up no command of its client. */
@@ -23,6 +24,9 @@ export interface CatchUp {
   onDone: (() => void) | null;
 }
 
+/** What a command waits for. Only `all messages` includes those that come from other shards without passing through the own shard's log. */
+type Aim = "users" | "messages" | "all messages";
+
 /** The clients of one node that wait for it to catch up. */
 export class CatchUpWaits {
   readonly #cluster: Pick<ClusterPort, "catchUp" | "leading">;
@@ -31,6 +35,7 @@ export class CatchUpWaits {
   readonly #alongside = new Map<Client, CatchUp>();
   /** The client whose wait has just ended, while its input is processed. */
   #released: Client | null = null;
+  #releasedAim: Aim = "users";
   /** All of that input had arrived when the wait began; otherwise the wait counts for the first command only. */
   #isForAllInput = false;
 
@@ -41,13 +46,16 @@ export class CatchUpWaits {
   /** Whether a local command has to wait; the client is resumed when it may run. */
   holds(client: Client, command: LocalCommand, args: readonly string[]): boolean {
     if (command.selectedDatabase !== undefined && selectsAtOnce(client)) return false;
-    if (command.changesSubscriptions !== true)
-      return needsCatchUp(client.context, command, args) && this.#hold(client);
+    const isSubscribing = command.channels !== undefined;
+    if (command.changesSubscriptions === undefined || !(isSubscribing || client.inbox.subscriber.isActive))
+      return (
+        command.changesSubscriptions !== true &&
+        needsCatchUp(client.context, command, args) &&
+        this.#hold(client)
+      );
     if (this.#awaitsGap(client)) return true;
-    const isUnsubscribing = command.channels === undefined;
-    const isHeld =
-      !this.#cluster.leading && (!isUnsubscribing || client.inbox.subscriber.isActive) && this.#hold(client);
-    if (isHeld && isUnsubscribing) this.#unsubscribing.add(client);
+    const isHeld = this.#hold(client, mayConcernOtherShards(command, args) ? "all messages" : "messages");
+    if (isHeld && !isSubscribing) this.#unsubscribing.add(client);
     return isHeld;
   }
 
@@ -90,26 +98,36 @@ export class CatchUpWaits {
     return isWaiting;
   }
 
-  #hold(client: Client): boolean {
-    if (client === this.#released) {
+  #hold(client: Client, aim: Aim = "users"): boolean {
+    if (client === this.#released && (aim !== "all messages" || this.#releasedAim === aim)) {
       if (!this.#isForAllInput) this.#released = null;
       return false;
     }
     if (this.#waiting.has(client)) return true;
     const { lastActiveAtMs } = client;
-    const isWaiting = this.#cluster.catchUp((hasCaughtUp) => {
+    const release = (hasCaughtUp: boolean): void => {
       this.#waiting.delete(client);
       this.#unsubscribing.delete(client);
       this.#released = client;
+      this.#releasedAim = aim;
       this.#isForAllInput = client.lastActiveAtMs === lastActiveAtMs;
       client.access.hasNewestUsers = hasCaughtUp;
       client.connection.resume();
       client.access.hasNewestUsers = false;
       this.#released = null;
-    });
+    };
+    const isWaiting =
+      aim === "users"
+        ? this.#cluster.catchUp(release)
+        : client.inbox.afterCommitted(aim === "all messages", release);
     if (isWaiting) this.#waiting.add(client);
     return isWaiting;
   }
+}
+
+/** Whether a change of subscriptions may be about shard channels or keyspace notifications. Without names, it ends all subscriptions. */
+function mayConcernOtherShards({ keySpecs }: LocalCommand, [, ...names]: readonly string[]): boolean {
+  return keySpecs.length > 0 || names.length === 0 || names.some((name) => mayMatchEvents("pattern", name));
 }
 
 /** Whether this node has to catch up with the leader before it runs a local command. */

@@ -246,8 +246,9 @@ export class ClientConnection implements WindowedInput, BacklogSource {
     if (this.#inputEnded && this.client.wait.isBlockingLocal)
       (this.#endedInput ??= new EndedInput(this.#host.clock, this.client)).blockedLocally();
     if (this.#inputEnded && !this.#inputWaits) {
-      if (this.#hasPending()) this.#inputWaits = true;
-      else this.#closing = true;
+      this.#inputWaits = this.#hasPending();
+      this.#closing ||= !this.#inputWaits;
+      if (this.#closing && !this.#isSocketGone) this.client.inbox.inputEnded();
     }
     if (this.#out.sizeBytes > 0 || this.#closing || this.#isSocketGone) this.#host.flushLater(this);
   }

@@ -234,8 +234,9 @@ export class Inbox implements InboxPort, TrackingClient {
   /** As in Redis, the invalidations for a client's own write come before its next reply, although this node has yet to apply the write. */
   #invalidateOwnWrite({ command, args }: Request): void {
     const { cluster, commands } = this.#client.context;
-    // Changes on other shards are polled for, and nothing tells when they have all arrived.
-    if (cluster.hasShards) this.tracking!.wrote(keysTouched(commands, command, args));
+    // Changes on other shards are polled for, and nothing tells when they have all arrived. The reply to a command that has started does not wait.
+    const isFollowed = this.#client.queue.length > 1 && !this.tracking!.isBroadcast;
+    if (cluster.hasShards || isFollowed) this.tracking!.wrote(keysTouched(commands, command, args));
     this.#awaitOthers((done) => {
       const end = (hasCaughtUp: boolean): void => {
         if (!hasCaughtUp) this.tracking?.wroteUnknownKeys();
@@ -256,6 +257,24 @@ export class Inbox implements InboxPort, TrackingClient {
     for (const [shardId, index] of report.published)
       if (context.cluster.hasShards && this.#client.followerMode === "standalone" && !this.followsRedirects)
         this.#awaitRelay(shardId, index);
+  }
+
+  /** Waits for the messages that have been committed by now; for those of other shards only `withOtherShards`. As `ClusterPort.catchUp`. */
+  afterCommitted(withOtherShards: boolean, done: (hasCaughtUp: boolean) => void): boolean {
+    const { cluster } = this.#client.context;
+    let [openCount, hasCaughtUp] = [0, false];
+    const ended = (isCurrent: boolean = false): void => {
+      hasCaughtUp ||= isCurrent;
+      if (--openCount === 0) done(hasCaughtUp);
+    };
+    if (!cluster.leading && cluster.catchUp(ended)) openCount++;
+    if (withOtherShards && this.#messaging.source.afterOtherShards(ended)) openCount++;
+    return openCount > 0;
+  }
+
+  /** The client has ended its input, and has all replies. A subscriber still gets the messages from before, such as its own. */
+  inputEnded(): void {
+    if (this.subscriber.isActive) this.#awaitOthers((done) => this.afterCommitted(true, done));
   }
 
   /** As `MessageSource.afterGap`. */

@@ -124,6 +124,10 @@ export class AppliedChanges implements MessageSource {
     this.#options.observe(this.#keyWatch.isNeeded ? this.#keyWatch : null);
   }
 
+  afterOtherShards(done: () => void): boolean {
+    return this.shardChanges.eventReaders.afterCommitted(done);
+  }
+
   afterTracking(done: () => void): boolean {
     return this.shardChanges.keyReaders.afterStart(done);
   }

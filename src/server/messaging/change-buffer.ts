@@ -184,6 +184,12 @@ export class ChangeBuffer {
   }
 }
 
+/** Whether a reader at `cursor` has certainly got all changes before `due`. */
+export function hasReached(cursor: ChangeCursor, due: ChangeCursor): boolean {
+  const isOfSameBuffer = cursor.bufferId.split(" ")[0] === due.bufferId.split(" ")[0];
+  return isOfSameBuffer ? cursor.count >= due.count : cursor.revision > due.revision;
+}
+
 function isAfter(one: Position, other: Position): boolean {
   if (one.revision !== other.revision) return one.revision > other.revision;
   return one.index === other.index ? one.ordinal > other.ordinal : one.index > other.index;

@@ -2,12 +2,13 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
-import type { ChangeCursor, ChangeKind } from "../../engine/ports/changes-port.ts";
+import type { ChangeBatch, ChangeCursor, ChangeKind } from "../../engine/ports/changes-port.ts";
 import type { FollowerMode } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import { batchIn, changesArgs, pollWaitMs } from "../../commands/raft/changes.ts";
 import type { Config } from "../../config/config.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { hasReached } from "./change-buffer.ts";
 import { markedKeysOfPlain } from "./key-changes.ts";
 
 export interface ChangePollersOptions {
@@ -17,6 +18,8 @@ export interface ChangePollersOptions {
   readonly cluster: Pick<ClusterPort, "keyspace" | "nodeId" | "shards">;
   readonly followerMode: () => FollowerMode;
   readonly isWanted: () => boolean;
+  /** How long `afterStart` waits for a shard that fails to answer; with 0, until the first failure. */
+  readonly patienceMs: () => number;
   /** Keys come as pairs (key-changes.ts). */
   readonly heard: (texts: readonly string[]) => void;
   /** Changes may have been missed, or will be. */
@@ -35,9 +38,14 @@ interface Reader {
   address: string;
   /** In a row. */
   failureCount: number;
+  /** On the monotonic clock. */
+  readonly startedMs: number;
+  /** Each is called after every answer or failure. */
+  readonly observers: Set<() => void>;
 }
 
 const retryMs = { step: 20, max: 1000 } as const;
+const firstCursor: ChangeCursor = { bufferId: "", count: 0, revision: 0 };
 
 /** One for each kind of changes. */
 export class ChangePollers {
@@ -82,14 +90,56 @@ export class ChangePollers {
     return true;
   }
 
+  /**
+   * Calls `done` later, when the changes that the other shards have committed by now have been received, or after half of `election-timeout`.
+   * False, without a call, if no shard is polled.
+   */
+  afterCommitted(done: () => void): boolean {
+    const { clock, cluster, config, kind } = this.#options;
+    const open = new Set(this.#readers.values().filter(({ state }) => state !== "starting"));
+    if (open.size === 0) return false;
+    const waitMs = config.get("election-timeout") / 2;
+    const end = (reader: Reader): void => {
+      if (!open.delete(reader) || open.size > 0) return;
+      timer.cancel();
+      clock.endOfTurn(done);
+    };
+    const timer = clock.after(waitMs, () => open.forEach(end));
+    for (const reader of open)
+      // A first poll is answered with the position of a node that has caught up with its leader.
+      cluster.shards?.poll(
+        reader.address,
+        changesArgs(reader.shardId, kind, firstCursor, null),
+        waitMs,
+        (answer) => {
+          const due = batchOf(answer)?.cursor;
+          const observe = (): void => {
+            if (due !== undefined && open.has(reader) && !hasReached(reader.cursor, due)) return;
+            reader.observers.delete(observe);
+            if (due !== undefined) end(reader);
+          };
+          reader.observers.add(observe);
+          observe();
+        },
+      );
+    return true;
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#readers.clear();
   }
 
   #start(shardId: string): void {
-    const cursor = { bufferId: "", count: 0, revision: 0 };
-    const reader: Reader = { shardId, state: "starting", cursor, address: "", failureCount: 0 };
+    const reader: Reader = {
+      shardId,
+      state: "starting",
+      cursor: firstCursor,
+      address: "",
+      failureCount: 0,
+      startedMs: this.#options.clock.monotonicMs(),
+      observers: new Set(),
+    };
     this.#readers.set(shardId, reader);
     this.#options.clock.endOfTurn(() => this.#request(reader));
   }
@@ -102,9 +152,10 @@ export class ChangePollers {
     const address = reader.state === "hearing" ? reader.address : nodes[failureCount % nodes.length]?.address;
     if (address === undefined || cluster.shards === null) return this.#answered(reader, null);
     reader.address = address;
-    // A first poll is answered at once, and clients wait for it.
+    // A first poll is answered at once, and clients wait for it. If it takes long all the same, the link or the shard may be slow.
     const electionMs = config.get("election-timeout");
-    const timeoutMs = reader.state === "starting" ? electionMs : pollWaitMs + 2 * electionMs;
+    const timeoutMs =
+      reader.state === "starting" && failureCount === 0 ? electionMs : pollWaitMs + 2 * electionMs;
     const isMarked = kind === "keys" && rulesAt(cluster.shards.levelOf(shardId)).marksChanges;
     const args = changesArgs(shardId, kind, cursor, isMarked ? cluster.nodeId : null);
     cluster.shards.poll(address, args, timeoutMs, (answer) => {
@@ -117,9 +168,9 @@ export class ChangePollers {
   }
 
   #answered(reader: Reader, answer: ReplyValue | null, isMarked = false): void {
-    const { clock, heard, incomplete, kind, missed } = this.#options;
-    if (answer?.kind === "array") {
-      const batch = batchIn(answer.items.map((item) => (item.kind === "bulk" ? item.text : "")));
+    const { clock, heard, incomplete, kind, missed, patienceMs } = this.#options;
+    const batch = batchOf(answer);
+    if (batch !== null) {
       const hasGap = !batch.isComplete && reader.state !== "starting";
       if (hasGap) missed();
       const isFirst = reader.cursor.bufferId === "";
@@ -129,11 +180,12 @@ export class ChangePollers {
       if (texts.length > 0) heard(texts);
       clock.endOfTurn(() => this.#request(reader));
     } else {
-      // Notifications begin with the first answer, so every node of the shard is tried before a subscription is confirmed without one.
-      const hasUntried = kind === "events" && reader.failureCount + 1 < this.#nodesOf(reader).length;
-      if (reader.state !== "starting" || !hasUntried) reader.state = "failing";
+      const hasUntried = patienceMs() > 0 && reader.failureCount + 1 < this.#nodesOf(reader).length;
+      const waitsOn = hasUntried || clock.monotonicMs() - reader.startedMs < patienceMs();
+      if (reader.state !== "starting" || !waitsOn) reader.state = "failing";
       clock.after(Math.min(retryMs.max, retryMs.step * reader.failureCount++), () => this.#request(reader));
     }
+    for (const observe of reader.observers) observe();
     this.#update();
   }
 
@@ -153,4 +205,10 @@ export class ChangePollers {
     for (const reader of this.#readers.values()) if (reader.state === state) return true;
     return false;
   }
+}
+
+/** Null for an error, or without an answer. */
+function batchOf(answer: ReplyValue | null): ChangeBatch | null {
+  if (answer?.kind !== "array") return null;
+  return batchIn(answer.items.map((item) => (item.kind === "bulk" ? item.text : "")));
 }

@@ -112,7 +112,7 @@ export class ClientTracking implements TrackingPort, Author {
     ownWrites.add(requestId, { author: this, moment: recent.advance() });
   }
 
-  /** Another shard may have changed `keys` for this client: it forgets those that it may hold, without waiting for word from there. */
+  /** Another node may have changed `keys` for this client: it forgets those that it may hold, without waiting for word from there. */
   wrote(keys: Iterable<string>): void {
     if (this.noLoop) return;
     for (const key of new Set(keys))

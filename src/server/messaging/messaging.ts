@@ -21,6 +21,8 @@ export interface MessageSource {
   subscribersChanged(kind: SubscriptionKind, name: string): void;
   /** What a change of subscriptions waits for: the end of a gap in the messages, which may yet be filled. */
   afterGap?(done: () => void): boolean;
+  /** It also waits for the notifications and shard messages that other shards have committed, as `ClusterPort.catchUp` does for the own one. */
+  afterOtherShards(done: () => void): boolean;
   /** What the reply to a change of subscriptions waits for. */
   readonly afterSubscribing: readonly MessageWait[];
   /** Some client has switched tracking or MONITOR on or off. */

@@ -65,20 +65,24 @@ export class ShardChanges implements ChangesPort {
       followerMode: this.#followerMode,
       kind: "keys",
       isWanted: () => tracking.clientCount > 0,
+      patienceMs: () => 0,
       heard: (pairs) => tracking.changedElsewhere(pairs),
       missed,
       // Reads that are under way may be older than the polls, and so may the keys that were read meanwhile.
       began: missed,
     });
+    const hasEvents = (): boolean => options.config.get("notify-keyspace-events").size > 0;
     this.eventReaders = new ChangePollers({
       ...options,
       followerMode: this.#followerMode,
       kind: "events",
       isWanted: () => this.#eventNames.size > 0,
+      // Notifications begin with the first answer, so a subscription that is confirmed without one has to end when it comes.
+      patienceMs: () => (hasEvents() ? options.config.get("leader-wait-timeout") : 0),
       heard: (texts) => subscriptions.publishFromElsewhere(texts),
       missed: () => undefined,
       incomplete: (shardId, isFirst) => {
-        if (isFirst && options.config.get("notify-keyspace-events").size === 0) return;
+        if (isFirst && !hasEvents()) return;
         // Older builds call a batch incomplete whenever another node answers.
         if (!rulesAt(cluster.shards?.levelOf(shardId) ?? 0).reportsChangeGaps) return;
         options.gaps.disconnect((kind, name) => this.#eventNames.has(`${kind} ${name}`));

@@ -171,6 +171,7 @@ function audienceOf(fleet: Fleet, random: SeededRandom, findings: Findings, { fe
     hasAllShardChannels: () => true,
     isPaused: false,
     isStopped: false,
+    sentCount: 0,
   };
 }
 

@@ -27,6 +27,7 @@ export const historyKinds = {
   corruption: { run: runCorruptionSeed, flags: ["corruption"] },
   gateways: { run: withSetting("gateways"), flags: ["gateways"] },
   gatewayReads: { run: withSetting("gatewayReads"), flags: ["gateway-reads"] },
+  workers: { run: withSetting("workers"), flags: ["workers"] },
   liveness: { run: withSetting("liveness"), flags: ["liveness"] },
   memberLiveness: { run: runMemberLivenessSeed, flags: ["liveness", "machines"] },
   logs: { run: (seed) => runBare(seed, runRandomMoves), flags: null },

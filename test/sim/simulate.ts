@@ -11,7 +11,7 @@
 //   bun run sim -- --mutants --kind cluster=60    does not check again that the seeds 1 to 60 of that kind pass without a bug
 //
 // `--all-features` runs histories with any features and faults together, whose replies are judged by one specification. `--gateways`,
-// `--gateway-reads`, `--shards`, `--cross-shard`, `--witnesses` and `--liveness` are its settings (all-features/settings.ts).
+// `--gateway-reads`, `--workers`, `--shards`, `--cross-shard`, `--witnesses` and `--liveness` are its settings (all-features/settings.ts).
 // `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year. With `--witnesses` the cluster has
 // a witness. With `--liveness` it has spares, and must make progress under faults that are never repaired.
 // `--replacements` runs histories in which `voter-count` replaces machines that are destroyed or partitioned.

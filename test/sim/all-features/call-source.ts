@@ -71,6 +71,18 @@ export function isEndless(args: Args): boolean {
   return args[0] === "EVAL" && args[1].includes(endlessLoop);
 }
 
+/** Whether the call adds data, without which the keys of its type would stay empty. */
+export function isFiller(args: Args): boolean {
+  const { group, name } = commandOf(args);
+  return fillers[group]?.[0] === name;
+}
+
+/** With other IDs, XREADGROUP reads the consumer's pending entries, so it never finds nothing and never blocks. */
+function askingForNewEntries(args: Args): Args {
+  const streamsAt = args.findIndex((arg) => arg.toUpperCase() === "STREAMS");
+  return streamsAt < 0 ? args : args.map((arg, at) => (2 * at > streamsAt + args.length ? ">" : arg));
+}
+
 export class CallSource {
   /** Those that its commands often use. */
   readonly keys: readonly string[];
@@ -83,19 +95,27 @@ export class CallSource {
   readonly keepsToSlots: boolean;
   /** Half of the clients send many reads. */
   readonly hasReaders: boolean;
+  /** In percent: how many of the clients do nothing but wait for elements. */
+  readonly workerShare: number;
   /** Those of the last subscriptions that were confirmed. Most messages go there. */
   #recentChannels = channels;
   /** A read of the key of the last write that was acknowledged. */
   readBack: Args | null = null;
   readonly #commands;
   readonly #hasShards: boolean;
+  /** If there are any, the commands use no other keys. */
+  readonly #fewKeys: readonly string[];
   readonly #timeoutsMs: readonly number[];
   #uniqueCount = 0;
   #largeBytesLeft = 0;
 
-  /** With `hasForeignKeys`, no command finds or removes keys that it does not name. */
+  /**
+   * With `hasForeignKeys`, no command finds or removes keys that it does not name. With `hasFewKeys`, all clients share one or two queues,
+   * which are often empty.
+   */
   constructor(random: SeededRandom, options) {
     const {
+      hasFewKeys,
       hasForeignKeys,
       hasLargeValues,
       hasReaders,
@@ -106,10 +126,12 @@ export class CallSource {
     } = options;
     this.keepsToSlots = keepsToSlots;
     this.hasReaders = hasReaders;
+    this.workerShare = pick(random, [10, 30, 30, 50]);
     this.meetsMaxmemory = meetsMaxmemory;
     this.isForUpgrade = isForUpgrade;
     const groups = new Set([pick(random, queueGroups)]);
-    for (const group of [...Object.keys(fillers), "generic", "server"])
+    this.#fewKeys = hasFewKeys ? ["jobs", "tasks"].slice(random.below(2)) : [];
+    for (const group of hasFewKeys ? [] : [...Object.keys(fillers), "generic", "server"])
       if (chance(random, group === "string" || group === "generic" ? 30 : group === "server" ? 20 : 10))
         groups.add(group);
     const percent = pick(random, [15, 40, 100]);
@@ -141,8 +163,9 @@ export class CallSource {
     return () => {
       const args = draw();
       const command = commandOf(args);
-      const places = prefix === "" ? [] : keysOf(command, command.beforeLogging?.(args) ?? args);
-      return args.map((arg, at) => (places.includes(at) ? prefix + arg : arg));
+      const places = keysOf(command, command.beforeLogging?.(args) ?? args);
+      const keyFor = (arg: string): string => (this.#fewKeys.length > 0 ? pick(random, this.#fewKeys) : arg);
+      return args.map((arg, at) => (places.includes(at) ? prefix + keyFor(arg) : arg));
     };
   }
 
@@ -150,12 +173,14 @@ export class CallSource {
     const generator = new CommandGenerator(this.#commands, random.uint32());
     return () => {
       for (;;) {
-        const { args, expiresSoon } = generator.next();
+        const { args: drawn, expiresSoon } = generator.next();
+        let args = drawn;
         const command = commandOf(args);
         // Each shard has a clock of its own.
         if (command === null || (expiresSoon && this.#hasShards)) continue;
         if (command.tips?.includes("nondeterministic_output") && !goesThroughLog(command)) continue;
         if (takingValues.has(command.name) && chance(random, 30)) return this.#enlarged(args, random);
+        if (command.name === "xreadgroup" && chance(random, 60)) args = askingForNewEntries(args);
         if (command.waits?.(args) !== true) return args;
         // What these IDs stand for depends on when the command has begun to wait.
         if (args.includes("$") || args.includes("+")) continue;
@@ -198,7 +223,7 @@ export class CallSource {
   }
 
   /** A script that runs `calls`, and then returns their replies unless it `loops`. Nodes learn how each `variant` behaves. */
-  script(calls: readonly Args[], { declaresKeys, isInTransaction, loops, variant = -1 }): Args {
+  script(calls: readonly Args[], { declaresKeys, isInTransaction, loops, variant }): Args {
     const number = ++this.#uniqueCount;
     // A node refuses a script that it has stopped shortly before.
     const end = loops && !this.isForUpgrade ? `local number = ${number} ${endlessLoop}` : "return replies";

@@ -12,7 +12,7 @@ import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { type Causes, hasUnknownOutcome, isDeviating, isUnblocked } from "./deviations.ts";
 import type { Execution } from "./executions.ts";
-import { checkInvalidations } from "./invalidations.ts";
+import { checkInvalidations, checkOwnInvalidations } from "./invalidations.ts";
 import { checkMessages, type Published } from "./messages.ts";
 import { checkNotifications, type Notified } from "./notifications.ts";
 import {
@@ -68,6 +68,7 @@ export class Checker {
   readonly #watched = new Map<Operation, { first: Watched; last: Watched }>();
   readonly #published: Published[] = [];
   readonly #notified: Notified[] = [];
+  readonly #changedKeys = new Map<Operation, readonly string[]>();
   /** By their texts: the writes that have published them. */
   readonly #publishers = new Map<string, Operation>();
   /** The executions that have taken elements which no client has got, and which are not put back yet. */
@@ -104,6 +105,7 @@ export class Checker {
     for (const connection of connections) {
       checkMessages(connection, { ...this.#run, hasShards, published: this.#published });
       if (connection.endedMs >= this.#run.endMs) checkInvalidations(connection, this.#specification);
+      checkOwnInvalidations(connection, this.#changedKeys);
       checkNotifications(connection, { ...this.#run, notified: this.#notified });
       checkRevocations(connection, { ...this.#run, published: this.#published });
       this.#checkClosing(connection);
@@ -193,10 +195,21 @@ export class Checker {
     this.#specification.setClock(clockMs);
     if (execution.kind === "requeue") this.#requeue(execution.calls[0]);
     if (execution.kind === "eviction") this.#evict(execution);
+    // What has expired by now is not the doing of this write.
+    const { changedKeys, notified } = this.#specification;
+    const [expiredKeyCount, expiredCount] = [changedKeys.length, notified.length];
     if (operation !== null) this.#runOperation(write);
+    if (write.isHeard) this.#changedKeys.set(operation, changedKeys.slice(expiredKeyCount));
     const causedMs = operation?.sentMs ?? execution.atMs;
-    for (const [channel, event] of this.#specification.notified)
-      this.#notified.push({ channel, event, causedMs, hasTransferred: execution.hasTransferred === true });
+    const hasTransferred = execution.hasTransferred === true;
+    for (const [at, [channel, event]] of notified.entries())
+      this.#notified.push({
+        channel,
+        event,
+        causedMs,
+        hasTransferred,
+        write: at < expiredCount ? null : operation,
+      });
   }
 
   #runOperation(write: Write): void {

@@ -8,7 +8,7 @@ import { runSteps, type Steps } from "../gateways/steps.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 import type { Arrivals } from "./arrivals.ts";
-import type { CallSource } from "./call-source.ts";
+import { type CallSource, isFiller } from "./call-source.ts";
 import {
   allNotifications,
   type Args,
@@ -58,12 +58,14 @@ export interface Audience {
   /** The nodes and gateways on which only workers send commands. */
   readonly quietTargets: Set<string>;
   isStopped: boolean;
+  sentCount: number;
 }
 
 const actions = [
   "command",
   "read",
   "pop",
+  "add",
   "transaction",
   "watch",
   "script",
@@ -77,14 +79,20 @@ const specialties = [
   ["subscribe", "publish"],
   ["publish"],
   ["watch"],
+  ["add"],
   ["pop", "command"],
   ["pop", "publish"],
 ] as const;
 /** Stale reads show only if reads follow the writes of other clients closely. */
 const readerMixes = [["read"], ["read", "read", "command"]] as const;
+const missingGroup = /^NOGROUP No such key '(.*)' or consumer group '(.*)' in XREADGROUP/;
 const openCountMax = 24;
 const rushCount = 4;
+/** After so many operations of all clients they are half as fast, so that a long history does not take minutes. */
+const halvingCount = 1500;
 const pipelinedScriptCount = 40;
+/** A node treats a script differently once that has used a key that it does not declare. */
+const scriptVariantCount = 30;
 
 export class Client {
   readonly name: string;
@@ -102,6 +110,8 @@ export class Client {
   /** In percent: how often it waits for its replies, and how often it disconnects while it is blocked. */
   readonly #patience: number;
   readonly #leaving: number;
+  /** It closes its connection whenever it has all replies, as a short-lived process does. */
+  readonly #isShortLived: boolean;
   /** It sends only commands that may find nothing, one at a time. */
   readonly #isWorker: boolean;
   readonly #prefersBlocking: boolean;
@@ -118,6 +128,7 @@ export class Client {
   #pop: Args | null = null;
   #dbIndex = 0;
   #wasRedirected = false;
+  #hasQuit = false;
 
   /** A client that `isOccasional` mostly has an idle connection, on which a command can arrive at any stage of a fault. */
   constructor(name: string, audience: Audience, random: SeededRandom, isOccasional: boolean) {
@@ -128,7 +139,7 @@ export class Client {
     this.prefix = audience.source.prefix(random);
     this.#nextCall = audience.source.drawer(random, this.prefix);
     const isReader = audience.source.hasReaders && chance(random, 50);
-    this.#isWorker = !isReader && chance(random, isOccasional ? 35 : 25);
+    this.#isWorker = !isReader && chance(random, audience.source.workerShare);
     this.#prefersBlocking = chance(random, this.#isWorker ? 85 : 15);
     const mix = actions.flatMap((action) => Array.from({ length: pick(random, [0, 0, 1, 3]) }, () => action));
     this.#actions = isReader
@@ -144,6 +155,7 @@ export class Client {
         : audience.stretch * pick(random, [15, 40, 60, 150]);
     this.#patience = pick(random, [100, 70, 0, 0]);
     this.#leaving = pick(random, [0, 0, 2]);
+    this.#isShortLived = !this.#isWorker && !this.#actions.includes("subscribe") && chance(random, 15);
   }
 
   start(): void {
@@ -197,11 +209,12 @@ export class Client {
       while (!audience.isStopped && !this.#socket.isOver) {
         this.#act();
         do {
-          yield 1 + random.below(this.#pauseMsMax);
+          yield 1 + random.below(this.#pauseMsMax * 2 ** Math.floor(audience.sentCount / halvingCount));
           this.checkConnection();
           if (!audience.isStopped && this.#isBlocked && chance(random, this.#leaving)) this.leave();
           if (audience.halfClosing > 0 && chance(random, audience.halfClosing)) this.#endInput();
         } while (!audience.isStopped && this.#mustWait());
+        if (this.#isShortLived && this.#open.length === 0 && !audience.isPaused) this.leave();
       }
       yield 20 + random.below(200);
     }
@@ -222,7 +235,7 @@ export class Client {
   }
 
   #connect(): void {
-    const { connections, features, hearsAllShards, targets, world } = this.#audience;
+    const { connections, features, targets, world } = this.#audience;
     const target = pick(this.#random, targets(this.#wasRedirected ? this.prefix : undefined));
     this.#wasRedirected &&= chance(this.#random, 80);
     const protocol = this.#actions.includes("subscribe") ? 3 : pick(this.#random, [2, 3]);
@@ -250,11 +263,12 @@ export class Client {
     this.#subscribed = new Set();
     this.#watch = null;
     this.#dbIndex = 0;
+    this.#hasQuit = false;
     for (const args of features.login) this.#send("local", [args]);
     if (protocol === 3) this.#send("local", [["HELLO", "3"]]);
     if (invalidations !== null) this.#send("local", [["CLIENT", "TRACKING", "ON"]]);
-    if (protocol === 3 && features.hasNotifications && hearsAllShards(target) && chance(this.#random, 25))
-      this.#send("subscribe", [["psubscribe", allNotifications]]);
+    if (protocol === 3 && this.#mayHearNotifications && chance(this.#random, 20))
+      this.#toggle(allNotifications);
   }
 
   #processOf(target: string) {
@@ -270,10 +284,13 @@ export class Client {
       this.#do(pick(this.#random, this.#actions));
   }
 
-  /** A worker repeats its command for as long as that takes elements or finds none. */
+  /** A worker repeats its command for as long as that takes elements or finds none. It creates its consumer group if that is missing. */
   #sendPop(): void {
     const reply = this.#connection.operations.findLast(({ calls }) => calls[0] === this.#pop)?.reply;
-    if (chance(this.#random, reply?.kind === "nil" ? 2 : reply?.kind === "error" ? 100 : 15))
+    const [, key, group] = missingGroup.exec(reply?.kind === "error" ? reply.text : "") ?? [];
+    if (this.polledKeys.includes(key) && chance(this.#random, 80))
+      this.#send("command", [["XGROUP", "CREATE", key, group, "0", "MKSTREAM"]]);
+    else if (chance(this.#random, reply?.kind === "nil" ? 2 : reply?.kind === "error" ? 100 : 15))
       this.#pop = null;
     for (let left = 100; left > 0 && this.#pop === null; left--) {
       const args = this.#nextCall();
@@ -288,6 +305,7 @@ export class Client {
     if (action === "command") this.#send("command", [this.#nextCall()]);
     else if (action === "read") this.#send("command", [this.#nextRead()]);
     else if (action === "pop") this.#sendPop();
+    else if (action === "add") this.#send("command", [this.#nextCallWhere(isFiller)]);
     else if (action === "publish") this.#send("command", [this.#publish()]);
     else if (action === "script") this.#send("command", [this.#script(false)]);
     else if (action === "subscribe") this.#changeSubscription();
@@ -303,13 +321,13 @@ export class Client {
     const { hasReaders, readBack } = this.#audience.source;
     if (hasReaders && readBack?.[1].startsWith(this.prefix) === true && chance(this.#random, 60))
       return readBack;
+    return this.#nextCallWhere((args) => signatureOf(args, 0) === null && !commandOf(args).waits?.(args));
+  }
+
+  /** Any call if none of many is wanted. */
+  #nextCallWhere(isWanted: (args: Args) => boolean): Args {
     let args = this.#nextCall();
-    for (
-      let left = 30;
-      left > 0 && (signatureOf(args, 0) !== null || commandOf(args).waits?.(args) === true);
-      left--
-    )
-      args = this.#nextCall();
+    for (let left = 30; left > 0 && !isWanted(args); left--) args = this.#nextCall();
     return args;
   }
 
@@ -331,7 +349,8 @@ export class Client {
 
   #script(isInTransaction: boolean): Args {
     const random = this.#random;
-    const form = { declaresKeys: chance(random, 70), loops: chance(random, 5), isInTransaction };
+    const variant = chance(random, 50) ? 0 : random.below(scriptVariantCount);
+    const form = { declaresKeys: chance(random, 70), loops: chance(random, 5), isInTransaction, variant };
     return this.#audience.source.script(this.#innerCalls("noscript"), form);
   }
 
@@ -339,12 +358,13 @@ export class Client {
   sendScripts(): void {
     if (this.#open.length > 0 || this.#audience.isStopped) return;
     const random = this.#random;
-    const variant = random.below(5);
+    const variant = random.below(scriptVariantCount);
+    const declaringPercent = pick(random, [99, 99, 50]);
     for (let left = pipelinedScriptCount; left > 0; left--) {
       const calls = this.#innerCalls("noscript");
       const call = calls.find((args) => keysIn(args).length === 1);
       const form = {
-        declaresKeys: chance(random, 99),
+        declaresKeys: chance(random, declaringPercent),
         loops: chance(random, 1),
         isInTransaction: false,
         variant,
@@ -370,7 +390,18 @@ export class Client {
   #changeSubscription(): void {
     const { hasAllShardChannels, source } = this.#audience;
     const name = pick(this.#random, [...this.#subscribed, source.channel(this.#random)]);
-    if (isShardChannel(name) && !hasAllShardChannels(this.#connection.target)) return;
+    if (this.#subscribed.size > 0 && chance(this.#random, 5))
+      this.#hasQuit ||= this.#send("local", [["QUIT"]]) !== null;
+    else if (this.#mayHearNotifications && chance(this.#random, 25)) this.#toggle(allNotifications);
+    else if (!isShardChannel(name) || hasAllShardChannels(this.#connection.target)) this.#toggle(name);
+  }
+
+  get #mayHearNotifications(): boolean {
+    const { features, hearsAllShards } = this.#audience;
+    return features.hasNotifications && hearsAllShards(this.#connection.target);
+  }
+
+  #toggle(name: string): void {
     const wasSubscribed = this.#subscribed.delete(name);
     if (!wasSubscribed) this.#subscribed.add(name);
     const kind = wasSubscribed ? "unsubscribe" : "subscribe";
@@ -398,7 +429,7 @@ export class Client {
       lacksLeader: !this.#audience.hasLeader(this.#connection.target),
     };
     const signatures = signaturesOf(operation);
-    if (this.#socket.isOver || this.#connection.hasEndedInput === true) return null;
+    if (this.#socket.isOver || this.#connection.hasEndedInput === true || this.#hasQuit) return null;
     // As in Redis Cluster, commands for different shards have no order.
     const mayPass = ({ operation: other }) => isOnData(other) && isKeyless(other) !== isKeyless(operation);
     if (source.keepsToSlots && isOnData(operation) && this.#open.some(mayPass)) return null;
@@ -407,6 +438,7 @@ export class Client {
     for (const signature of signatures) openSignatures.add(signature);
     const sent = kind === "transaction" ? [["MULTI"], ...calls, ["EXEC"]] : calls;
     this.#connection.openCount = this.#open.push({ operation, skippedCount: sent.length - 1 });
+    this.#audience.sentCount++;
     this.#audience.arrivals.expect(operation, this.#socket);
     for (const args of sent) this.#socket.send(args, null);
     return operation;
@@ -418,7 +450,11 @@ export class Client {
     const { nowMs } = world.time;
     const [name, ...texts] = reply.kind === "push" ? reply.items.map(textOf) : [];
     if (name === "pmessage" && texts[0] === allNotifications)
-      return void connection.notifications.push(texts.slice(1));
+      return void connection.notifications.push({
+        channel: texts[1],
+        event: texts[2],
+        replyCount: connection.operations.length,
+      });
     if (name?.endsWith("message") === true) {
       const message = {
         kind: "message",
@@ -458,7 +494,8 @@ export class Client {
     const isRedirected = errorOf(operation)?.includes("MOVED ") === true;
     this.#wasRedirected ||= isRedirected;
     // What follows would run as another user, or in another database or protocol.
-    if (operation.kind === "local" && reply.kind === "error") this.leave();
+    if (operation.kind === "local" && (reply.kind === "error" || operation.calls[0][0] === "QUIT"))
+      this.leave();
     else if (isRedirected && this.#open.length === 0) this.leave();
   }
 

@@ -8,7 +8,15 @@ import { successiveFaults, ToleratedFaults, toleratedKinds } from "../gateways/t
 import { randomStream } from "../random-stream.ts";
 import { observerOfSteps } from "../world/step-observer.ts";
 import { clientLimits } from "./client-limits.ts";
-import { beginCause, beginRestart, type FaultContext, isUp, recordFault, rush } from "./fault-context.ts";
+import {
+  aWhile,
+  beginCause,
+  beginRestart,
+  type FaultContext,
+  isUp,
+  recordFault,
+  rush,
+} from "./fault-context.ts";
 import { outlastFaults } from "./lasting.ts";
 import { operatorTools } from "./operator-tools.ts";
 import { type Family, repeatedFaults } from "./repeated-faults.ts";
@@ -80,12 +88,13 @@ export class Faults {
   *#repeat({ name, strike }: Family, context: FaultContext): Steps {
     const { audience, random, swarm } = context;
     yield random.below(2 * swarm.electionTimeoutMs);
+    if (chance(random, 50)) yield* nextMoment(context);
     while (this.#isStriking) {
       const own = { ...context, random: new SeededRandom(random.uint32()) };
       this.#runningCount++;
       if (!audience.isPaused && audience.parts.hasNext(name)) yield* strike(own);
       this.#runningCount--;
-      yield random.below(3 * swarm.electionTimeoutMs);
+      yield* nextMoment(context);
     }
   }
 
@@ -123,21 +132,39 @@ export class Faults {
   }
 }
 
+/** A random time, or the moment at which a shard gets a new leader or prepares a transaction. */
+function* nextMoment(context: FaultContext): Steps {
+  const { random, world } = context;
+  const { time } = world.whole;
+  const nodes = () => world.shards.map(({ leader }) => leader?.process.node);
+  const terms = () => nodes().reduce((sum, node) => sum + (node?.currentTerm ?? 0), 0);
+  const isPreparing = () => nodes().some((node) => node?.keyspace?.shard?.transactions.prepared.size > 0);
+  const untilMs = time.nowMs + 3 * context.swarm.electionTimeoutMs;
+  const termsBefore = terms();
+  const kind = pick(random, ["time", "time", "leader", "leader", "transaction"]);
+  if (kind === "time") return yield aWhile(context);
+  if (kind === "transaction") yield aWhile(context) / 2;
+  yield () => time.nowMs >= untilMs || (kind === "leader" ? terms() > termsBefore : isPreparing());
+}
+
 function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
   const { audience, causes, counts, random, swarm, world } = context;
   const { electionTimeoutMs } = swarm;
   const onlyReplaces = audience.parts.draws(random, "only replaced leaders", 5);
-  const isCalm = chance(random, 70) && !onlyReplaces;
+  const onlyMutes = world.gateways.length > 0 && audience.parts.draws(random, "only muted leaders", 5);
+  const isCalm = audience.parts.draws(random, "calm before faults", 70);
   const struck = (name: string, isLost: boolean) => {
     const end = beginCause(context, "server", [{ name }]);
     const loss = isLost ? causes.begin("loss", name, world.whole.time.nowMs) : {};
     const machine = world.whole.machine(name);
     const { process } = machine;
-    // After a calm, the victim gets only pops, so that no write holds them up.
-    for (const target of audience.targets()) if (target !== name) audience.quietTargets.delete(target);
+    // After a calm, the victim gets only pops, so that no write holds them up. At times that holds for those of gateways too.
+    const quiet = [name, ...(chance(random, 30) ? world.gateways.map((gateway) => gateway.name) : [])];
+    for (const target of audience.targets())
+      if (!quiet.includes(target)) audience.quietTargets.delete(target);
     rush(context);
     return () => {
-      audience.quietTargets.delete(name);
+      for (const target of quiet) audience.quietTargets.delete(target);
       end();
       Object.assign(loss, { toMs: world.whole.time.nowMs, hasContinued: machine.process === process });
     };
@@ -149,7 +176,7 @@ function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
   const chosen = [pick(random, usable), ...usable.filter(() => chance(random, percent))];
   // Half of the faults have two steps, which the others would seldom bring about by chance.
   const mixed = chosen.flatMap((kind) => [kind, pick(random, successiveFaults)]);
-  const kinds = onlyReplaces ? ["replace"] : mixed;
+  const kinds = onlyReplaces ? ["replace"] : onlyMutes ? ["mute-and-kill"] : mixed;
   return new ToleratedFaults({
     world,
     shard,
@@ -213,6 +240,8 @@ function idleForLong(context: FaultContext): void {
   world.whole.run(2 * context.swarm.electionTimeoutMs);
   audience.quietTargets.clear();
   audience.isPaused = true;
+  // A frame that arrives in pieces counts as a use of its link.
+  network.character = { ...character, cutEvery: 0 };
   world.whole.run(pick(random, idleTimesMs));
   network.character = character;
   audience.isPaused = false;

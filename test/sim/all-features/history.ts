@@ -107,6 +107,7 @@ class History {
       isPaused: false,
       quietTargets: new Set(),
       isStopped: false,
+      sentCount: 0,
     };
   }
 

@@ -31,6 +31,29 @@ export function checkInvalidations(
   }
 }
 
+/** A key that a client has read, and then names in a write that changes it, is invalidated before the client's next reply. */
+export function checkOwnInvalidations(
+  { invalidations, operations }: Connection,
+  changedKeys: ReadonlyMap<Operation, readonly string[]>,
+): void {
+  if (invalidations === null) return;
+  const lastReads = new Map<string, number>();
+  for (const [place, operation] of operations.entries()) {
+    if (isCached(operation)) for (const key of keysIn(operation.calls[0])) lastReads.set(key, place);
+    const named =
+      changedKeys.get(operation)?.filter((key) => operation.calls.flatMap(keysIn).includes(key)) ?? [];
+    const nextPlace =
+      named.length === 0 ? -1 : operations.findIndex((each, at) => at > place && each.kind !== "message");
+    if (operations[nextPlace]?.reply == null) continue;
+    for (const key of named.filter((each) => lastReads.has(each))) {
+      const isInTime = ({ keys, replyCount }): boolean =>
+        replyCount > lastReads.get(key) && replyCount <= nextPlace && (keys?.includes(key) ?? true);
+      if (!invalidations.some(isInTime))
+        throw new Error(`${key} is not invalidated before the next reply: ${describeOperation(operation)}`);
+    }
+  }
+}
+
 function isCached(operation: Operation): boolean {
   const { calls, kind, reply } = operation;
   if (kind !== "command" || reply === null || errorOf(operation) !== null) return false;

@@ -6,9 +6,11 @@ import {
   channelOf,
   type Connection,
   describeOperation,
+  endsSubscription,
   errorOf,
   isShardChannel,
   type Operation,
+  precedes,
 } from "./operation.ts";
 
 export interface Published {
@@ -67,7 +69,8 @@ function follow({ operations }: Connection, run: MessageRun) {
     const open = subscriptions.find(({ from, to }) => from.calls[0][1] === name && to === null);
     if (kind === "subscribe" && reply !== null && errorOf(operation) === null)
       subscriptions.push({ from: operation, to: null, publishers: [] });
-    if (kind === "unsubscribe" && open !== undefined) open.to = operation;
+    for (const each of subscriptions)
+      if (endsSubscription(operation, each.from.calls[0][1])) each.to ??= operation;
     if (kind !== "message") continue;
     if (!places.has(text)) fail("a message was never published", operation);
     if (received.has(`${name} ${text}`)) fail("a message comes twice", operation);
@@ -105,14 +108,6 @@ function mayBeLate(publisher: Operation, { causes, hasShards }: MessageRun): boo
   return (
     hasShards && causes.explain("overtaken message", publisher, [publisher.sentMs, publisher.answeredMs])
   );
-}
-
-function precedes(one: Operation, other: Operation): boolean {
-  const { operations } = one.connection;
-  if (one.reply === null || errorOf(one) !== null) return false;
-  return one.connection === other.connection
-    ? operations.indexOf(one) < operations.indexOf(other)
-    : one.answeredMs < other.sentMs;
 }
 
 function fail(problem: string, ...operations: readonly (Operation | null)[]): never {

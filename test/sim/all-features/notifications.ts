@@ -1,13 +1,23 @@
-// A subscriber of all keyspace notifications gets those of the specification: each once, in order for each key, and none that is missing
-// after its subscription was confirmed.
+// A subscriber of all keyspace notifications gets those of the specification: each once, in order for each key, all of the writes
+// between its SUBSCRIBE and its UNSUBSCRIBE, and none of earlier writes.
 
 import type { Causes } from "./deviations.ts";
 import { isForeignKey } from "./features.ts";
-import { allNotifications, type Connection, errorOf } from "./operation.ts";
+import {
+  allNotifications,
+  type Connection,
+  describeOperation,
+  endsSubscription,
+  errorOf,
+  type Operation,
+  precedes,
+} from "./operation.ts";
 
 export interface Notified {
   readonly channel: string;
   readonly event: string;
+  /** Null for an expiry or an eviction. */
+  readonly write: Operation | null;
   /** When its write was sent; for an expiry, when that took effect. */
   readonly causedMs: number;
   /** As in `Execution`. */
@@ -23,32 +33,60 @@ export interface NotifyingRun {
 
 /** Throws at the first notification that is missing or wrong. */
 export function checkNotifications(connection: Connection, run: NotifyingRun): void {
-  const { endedMs, name, notifications, operations, target } = connection;
-  const subscription = operations.find(({ calls }) => calls[0][1] === allNotifications);
-  if (subscription?.reply == null || errorOf(subscription) !== null) return;
-  const dueFromMs = endedMs >= run.endMs ? subscription.answeredMs : Infinity;
+  const { notifications, operations } = connection;
+  for (const [place, from] of operations.entries()) {
+    const isConfirmed = from.kind === "subscribe" && from.reply !== null && errorOf(from) === null;
+    if (!isConfirmed || from.calls[0][1] !== allNotifications) continue;
+    const to = operations.slice(place).find((each) => endsSubscription(each, allNotifications)) ?? null;
+    const endPlace = to === null ? Infinity : operations.indexOf(to);
+    const within = notifications.filter(({ replyCount }) => place < replyCount && replyCount <= endPlace);
+    checkSubscription({ from, to }, within, run);
+  }
+}
+
+function checkSubscription(
+  { from, to },
+  notifications: Connection["notifications"],
+  run: NotifyingRun,
+): void {
+  const { connection } = from;
+  const { endedMs, name, target } = connection;
+  const isExcused = (change: Operation): boolean =>
+    run.causes.explain("message", change, [change.sentMs, change.answeredMs]);
+  const isOlder = ({ write }: Notified): boolean =>
+    write !== null && precedes(write, from) && !isExcused(from);
+  const isBeforeEnd = ({ write }: Notified): boolean =>
+    to === null
+      ? endedMs >= run.endMs
+      : to.reply !== null && write !== null && precedes(write, to) && !isExcused(to);
   const expected = Map.groupBy(run.notified, ({ channel }) => channel);
-  const received = Map.groupBy(notifications, ([channel]) => channel);
+  const received = Map.groupBy(notifications, ({ channel }) => channel);
   for (const channel of new Set([...expected.keys(), ...received.keys()])) {
     if (isForeignKey(channel.slice(channel.indexOf(":") + 1))) continue;
-    const all = expected.get(channel) ?? [];
+    const all = expected.get(channel)?.filter((each) => !isOlder(each)) ?? [];
     const due = all.filter(
-      ({ causedMs }) =>
-        causedMs > dueFromMs && !run.causes.explain("missed message", connection, [causedMs, causedMs]),
+      (each) =>
+        each.causedMs > from.answeredMs &&
+        isBeforeEnd(each) &&
+        !run.causes.explain("missed message", connection, [each.causedMs, each.causedMs]),
     );
     // The specification deletes the keys that a shard has evicted.
-    const got = received.get(channel)?.map(([, event]) => (event === "evicted" ? "del" : event)) ?? [];
+    const got = received.get(channel)?.map(({ event }) => (event === "evicted" ? "del" : event)) ?? [];
     const lists = [due.map(({ event }) => event), got, all.map(({ event }) => event)];
     if (areNested(lists)) continue;
     const hasTransferred = all.some((each) => each.hasTransferred);
     const isComplete = areNested(lists.map((list) => list.toSorted()));
     if (isComplete && run.causes.explain("overtaken notification", connection, [0, Infinity], hasTransferred))
       continue;
+    const shownFrom = Math.max(0, got.findIndex((event, at) => event !== all[at]?.event) - 3);
+    const describe = (each: Notified): string =>
+      `${each.event}@${Math.round(each.causedMs)}${due.includes(each) ? "!" : ""}`;
     throw new Error(
       [
         `${name} on ${target} has got wrong notifications on ${JSON.stringify(channel)}`,
-        `got: ${got.join(" ")}`,
-        `all, of which the last ${due.length} are due: ${all.map(({ causedMs, event }) => `${event}@${Math.round(causedMs)}`).join(" ")}`,
+        ...[from, to ?? []].flat().map(describeOperation),
+        `got, from number ${shownFrom} on: ${got.slice(shownFrom).join(" ")}`,
+        `all, with ! if due: ${all.slice(shownFrom).map(describe).join(" ")}`,
       ].join("\n  "),
     );
   }

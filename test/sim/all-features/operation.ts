@@ -46,8 +46,8 @@ export interface Connection {
   openCount: number;
   /** Null without CLIENT TRACKING. Each has its keys, or null for all, and the number of `operations` before it. */
   readonly invalidations: { readonly keys: Args | null; readonly replyCount: number }[] | null;
-  /** Each has its channel and its event. */
-  readonly notifications: Args[];
+  /** Each has the number of `operations` before it. */
+  readonly notifications: { readonly channel: string; readonly event: string; readonly replyCount: number }[];
   /** Infinity while it is open. */
   endedMs: number;
   /** The client has ended it. */
@@ -134,6 +134,20 @@ export function errorOf(operation: Operation): string | null {
 function isDenied(reply: ReplyValue): boolean {
   if (reply.kind === "error") return /^(NOPERM|ERR ACL failure in script)/.test(reply.text);
   return reply.kind === "array" && reply.items.length > 0 && reply.items.every(isDenied);
+}
+
+/** Whether `one` has succeeded before `other` was sent, or before it on the same connection. */
+export function precedes(one: Operation, other: Operation): boolean {
+  const { operations } = one.connection;
+  if (one.reply === null || errorOf(one) !== null) return false;
+  return one.connection === other.connection
+    ? operations.indexOf(one) < operations.indexOf(other)
+    : one.answeredMs < other.sentMs;
+}
+
+/** Whether it is the UNSUBSCRIBE for `name`, or a QUIT. */
+export function endsSubscription({ calls: [args], kind }: Operation, name: string): boolean {
+  return kind === "unsubscribe" ? args[1] === name : kind === "local" && args[0] === "QUIT";
 }
 
 export function describeOperation(operation: Operation): string {

@@ -51,6 +51,7 @@ export function drawPlan(
     hasForeignKeys: isLasting || chance(random, 60),
     keepsToSlots: hasClusterClients && hasShards,
     hasReaders: draw("readers", 30),
+    hasFewKeys: draw("few keys", 15),
   });
   const features = new Features(random, parts, {
     hasShards,

@@ -39,6 +39,7 @@ export const repeatedFaults: readonly Family[] = [
   { name: "disk space taken", percent: 15, applies: undoesOperations, strike: takeDiskSpace },
   { name: "slow disks", percent: 15, strike: slowDisks },
   { name: "wrong clock", percent: 10, strike: setClock },
+  { name: "skewed shard", percent: 10, applies: hasShards, strike: skewShard },
   { name: "leadership transfer", percent: 20, strike: transferLeadership },
   { name: "stalled gateway", percent: 50, applies: hasGateways, strike: stall },
   { name: "paused gateway", percent: 20, applies: hasGateways, strike: pauseGateway },
@@ -89,11 +90,13 @@ function* migrate(context: FaultContext): Steps {
 /** Pinning a prefix moves its keys to one shard, and unpinning it moves them back. A database changes its pin only while it is empty. */
 function* pin(context: FaultContext): Steps {
   const { audience, mover, random, world } = context;
-  const [kind, name] = chance(random, 30)
+  const [kind, name] = chance(random, 40)
     ? ["DB", "1"]
     : ["PREFIX", pick(random, audience.source.keys).slice(0, 1)];
   const end = beginCause(context, "migration", [{ name: "" }]);
   for (const subcommand of [`PIN${kind}`, `UNPIN${kind}`]) {
+    // A migration would have it refused.
+    yield () => mover.isIdle;
     const { leader } = world.shards[0];
     if (leader === undefined) continue;
     recordFault(context, subcommand.toLowerCase(), [leader], JSON.stringify(name));
@@ -115,11 +118,12 @@ function* cutBetweenShards(context: FaultContext): Steps {
     random,
     world.shards.filter((shard) => shard !== one),
   );
-  const [isMutual, percent] = [chance(random, 50), pick(random, [50, 100])];
-  recordFault(context, "cut-between-shards", [one.machines[0], other.machines[0]]);
+  const others = chance(random, 50) ? other.machines : [pick(random, other.machines)];
+  const [isMutual, percent] = [chance(random, 60), others.length === 1 ? 100 : pick(random, [50, 100])];
+  recordFault(context, "cut-between-shards", [one.machines[0], others[0]]);
   const end = beginCause(context, "server", one.machines);
   const heals = one.machines.flatMap((from) =>
-    other.machines
+    others
       .filter(() => chance(random, percent))
       .map((to) => (isMutual ? world.cut(from, [to]) : world.whole.network.cut(from.name, to.name))),
   );
@@ -214,14 +218,26 @@ function* slowDisks(context: FaultContext): Steps {
 function* setClock(context: FaultContext): Steps {
   const { random, world } = context;
   const machine = pick(random, world.whole.machines);
-  machine.wallOffsetMs = pick(random, [700, 60_000, 86_400_000]) * (chance(random, 50) ? 1 : -1);
-  recordFault(context, "wrong-clock", [machine], `(${machine.wallOffsetMs} ms)`);
-  const end = beginCause(context, "clock", [machine]);
-  yield aWhile(context);
-  machine.wallOffsetMs = 0;
-  end();
+  const offsetMs = pick(random, [700, 60_000, 86_400_000]) * (chance(random, 50) ? 1 : -1);
+  yield* shiftClocks(context, [machine], offsetMs, aWhile(context));
   // The nodes compare their clocks from time to time, so another one that is wrong soon would make it two.
   yield 10 * context.swarm.electionTimeoutMs;
+}
+
+/** The nodes of a shard agree on a time that is a little ahead of that of the other shards. */
+function* skewShard(context: FaultContext): Steps {
+  const { random, world } = context;
+  const { machines } = pick(random, world.shards);
+  yield* shiftClocks(context, [...machines], pick(random, [100, 300]), 3 * aWhile(context));
+}
+
+function* shiftClocks(context: FaultContext, machines, offsetMs: number, forMs: number): Steps {
+  recordFault(context, "wrong-clock", machines, `(${offsetMs} ms)`);
+  const end = beginCause(context, "clock", machines);
+  for (const machine of machines) machine.wallOffsetMs += offsetMs;
+  yield forMs;
+  for (const machine of machines) machine.wallOffsetMs -= offsetMs;
+  end();
 }
 
 function* transferLeadership(context: FaultContext): Steps {

@@ -33,6 +33,7 @@ export class Specification {
   published: Args[] = [];
   /** The same for its keyspace notifications. */
   notified: Args[] = [];
+  changedKeys: string[] = [];
   readonly #execution: Execution;
   readonly #reply = new ReplyBuffer();
   #index = 0;
@@ -41,7 +42,7 @@ export class Specification {
     const published = (channel, text) => (this.published.push([channel, text]), 0);
     this.#execution = new Execution(this.keyspace, commands, { ...noEvents, published });
     this.keyspace.observer = new KeyWatch({
-      tracking: { keyChanged: ignore, writeOf: ignore },
+      tracking: { keyChanged: (key) => this.changedKeys.push(key), writeOf: ignore },
       buffer: { isRead: false, interrupt: ignore },
       revision: () => 0,
       eventClasses: () => eventClasses,
@@ -53,6 +54,7 @@ export class Specification {
   setClock(clockMs: number): void {
     this.published = [];
     this.notified = [];
+    this.changedKeys = [];
     this.keyspace.setClockBack(Math.min(clockMs, this.keyspace.clockMs));
     this.#execution.beginEntry(++this.#index, clockMs, 1);
   }

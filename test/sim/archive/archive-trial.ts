@@ -11,7 +11,7 @@ import { VirtualStore } from "./virtual-store.ts";
 
 const archiveEvery = 3;
 const restoreCount = 5;
-const handoverCount = 12;
+const handoverCount = 8;
 const catchUpMsMax = 30_000;
 
 export class ArchiveTrial {
@@ -67,7 +67,8 @@ export class ArchiveTrial {
     );
     // The first handovers spread the slots before they have keys.
     const last = handovers.map(({ stampMs }) => Math.ceil(stampMs)).sort((one, next) => one - next);
-    const times = [...pick([...logs.values()].flat(), restoreCount), ...last.slice(-handoverCount)];
+    const around = last.slice(-handoverCount).flatMap((atMs) => [atMs - 1, atMs]);
+    const times = [...pick([...logs.values()].flat(), restoreCount), ...around];
     for (const atMs of [Infinity, ...times]) {
       const target = { ...newestState, atMs };
       try {

@@ -4,6 +4,7 @@
 // their indexes after a few changes.
 
 import { assert } from "../../../src/base/assert.ts";
+import { indexesOf } from "../../../src/search/indexes.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { TrialClients } from "./trial-clients.ts";
 
@@ -52,6 +53,16 @@ export class SearchTrial {
     ended({ kind: "answered", reply });
     const found = keysIn(reply);
     assert(found.sort().join() === stored.sort().join(), `the documents ${stored} at rest, not ${found}`);
+    for (const { name, process } of this.#world.running) this.#checkIndex(name, process.node.keyspace);
+  }
+
+  /** A follower answers no query, but would after a failover. */
+  #checkIndex(name, keyspace) {
+    const index = keyspace === null ? undefined : indexesOf(keyspace).named("documents");
+    if (index?.isCurrent !== true) return;
+    const storedCount = [...this.#documents.keys()].filter((key) => keyspace.db(0).peekStored(key)).length;
+    const { size } = index.contents.keys;
+    assert(size === storedCount, `${storedCount} documents in the index of ${name}, not ${size}`);
   }
 
   #write() {

@@ -286,6 +286,8 @@ export const ruleLevels = {
   acknowledgesPops: 20,
   /** An XREADGROUP that finds nothing is no change for WATCH. */
   watchIgnoresPolls: 20,
+  /** A blocked XREADGROUP that is tried again either changes nothing, or is served and changes its streams as a new call would. */
+  retriesConsumersWhole: 20,
   /** A forwarding link adapts to the memory of its receiver, which may pause a large reply although the leader is short of memory. */
   passesLargeReplies: 20,
   /** A forwarded request and its log entry may state the largest reply that the sender can hold. */

@@ -152,6 +152,9 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
   const readers = readersOf(context, options);
   if (readers === null) return;
   if (!context.isLogged) return readNothing(context, options, args);
+  const isRetryWithoutChange = context.retriedId !== 0 && !context.keyspace.rules.retriesConsumersWhole;
+  if (context.retriedId !== 0 && !isRetryWithoutChange && !hasDueEntries(context, readers, options))
+    return waitForEntries(context, options, args, nextClaim(readers, options.claimIdleMs));
   const counts = readers.map((reader) => deliveredCountMax(context, reader, options));
   if (counts.includes(null)) return context.attempts.refuseCall(feedErrors.tooManyPending);
   for (const [at, reader] of readers.entries())
@@ -185,9 +188,9 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
     if (isHistory) entries = deliverAgain(context, to, lastId, options.count);
     else if (claimIdleMs === null) entries = deliver(context, to, limited);
     else entries = claimAndDeliver(context, to, limited, claimIdleMs);
-    if (isHistory || entries.length > 0 || (isNewConsumer && context.retriedId === 0))
+    if (isHistory || entries.length > 0 || (isNewConsumer && !isRetryWithoutChange))
       context.db.changed(entry);
-    else if (context.retriedId === 0) changeUnwatched(context.keyspace, context.db, entry);
+    else if (!isRetryWithoutChange) changeUnwatched(context.keyspace, context.db, entry);
     noteReply(context, entries.length * meanEntryBytes(entry.value));
     if (isHistory || entries.length > 0) found.push({ key, entries });
     if (!context.effects.isOn) continue;
@@ -197,13 +200,13 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
     if (group.lastId !== positionBefore) addGroupPosition(context, key, group);
   }
   if (found.length > 0 || !mayWait(context, options)) answerFound(reply, found);
-  else
-    waitForEntries(
-      context,
-      options,
-      args,
-      claimIdleMs === null ? undefined : nextClaim(readers, claimIdleMs),
-    );
+  else waitForEntries(context, options, args, nextClaim(readers, claimIdleMs));
+}
+
+/** Without any, a blocked consumer that is tried again must change nothing: it may have been deleted meanwhile. */
+function hasDueEntries({ nowMs }: DataContext, readers: readonly GroupReader[], options: ReadOptions): boolean {
+  const claimAtMs = nextClaim(readers, options.claimIdleMs)?.atMs ?? Infinity;
+  return claimAtMs <= nowMs || readers.some(({ group, stream }) => hasNewEntries(stream, group.name, ""));
 }
 
 /** Not for the stream of a change feed, to which writes append without naming it. */
@@ -248,7 +251,8 @@ function deliveredCountMax(
   return left < (options.count || Infinity) ? left : options.count;
 }
 
-function nextClaim(readers: readonly GroupReader[], idleMs: number): Claim {
+function nextClaim(readers: readonly GroupReader[], idleMs: number | null): Claim | undefined {
+  if (idleMs === null) return undefined;
   let deliveredMs = Infinity;
   for (const { stream, group } of readers)
     deliveredMs = Math.min(deliveredMs, earliestDeliveryMs(stream, group));

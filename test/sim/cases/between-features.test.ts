@@ -460,3 +460,14 @@ test("an element is requeued if its reply still waits for messages when the clie
   whole.run(4000);
   expect(other.ask("LRANGE {b}jobs 0 -1")).toEqual(["[one]"]);
 });
+
+test("a blocked consumer that is deleted is not created again until it is served", () => {
+  const { world, whole, leader } = worldOf();
+  const operator = world.talk(leader, "XGROUP CREATE s g $ MKSTREAM", "XADD s 1-0 f v", "XDEL s 1-0");
+  const consumer = world.talk(leader);
+  consumer.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
+  whole.run(100);
+  expect(operator.ask("XGROUP DELCONSUMER s g c", "XINFO CONSUMERS s g")).toEqual(["0", "[]"]);
+  operator.ask("XADD s 2-0 f v");
+  expect(consumer.ask()).toEqual(["[[s, [[2-0, [f, v]]]]]"]);
+});

@@ -204,7 +204,11 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
 }
 
 /** Without any, a blocked consumer that is tried again must change nothing: it may have been deleted meanwhile. */
-function hasDueEntries({ nowMs }: DataContext, readers: readonly GroupReader[], options: ReadOptions): boolean {
+function hasDueEntries(
+  { nowMs }: DataContext,
+  readers: readonly GroupReader[],
+  options: ReadOptions,
+): boolean {
   const claimAtMs = nextClaim(readers, options.claimIdleMs)?.atMs ?? Infinity;
   return claimAtMs <= nowMs || readers.some(({ group, stream }) => hasNewEntries(stream, group.name, ""));
 }

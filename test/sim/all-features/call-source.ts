@@ -136,7 +136,7 @@ export class CallSource {
         groups.add(group);
     const percent = pick(random, [15, 40, 100]);
     this.#hasShards = hasShards;
-    this.#timeoutsMs = pick(random, timeoutSetsMs);
+    this.#timeoutsMs = pick(random, hasFewKeys ? timeoutSetsMs.slice(0, 3) : timeoutSetsMs);
     this.#commands = allCommands.flatMap((command) => {
       const { group, name } = command;
       if (!groups.has(group) || unspecified.has(name) || (hasShards && onOneShard.has(name))) return [];

@@ -114,6 +114,8 @@ export class Client {
   readonly #isShortLived: boolean;
   /** It sends only commands that may find nothing, one at a time. */
   readonly #isWorker: boolean;
+  /** As a worker, it also sends something else soon after each pop, without waiting for that. */
+  readonly #reports: boolean;
   readonly #prefersBlocking: boolean;
   #socket: VirtualClient;
   #connection: Connection;
@@ -140,7 +142,8 @@ export class Client {
     this.#nextCall = audience.source.drawer(random, this.prefix);
     const isReader = audience.source.hasReaders && chance(random, 50);
     this.#isWorker = !isReader && chance(random, audience.source.workerShare);
-    this.#prefersBlocking = chance(random, this.#isWorker ? 85 : 15);
+    this.#reports = this.#isWorker && chance(random, 25);
+    this.#prefersBlocking = chance(random, this.#isWorker && !this.#reports ? 85 : 15);
     const mix = actions.flatMap((action) => Array.from({ length: pick(random, [0, 0, 1, 3]) }, () => action));
     this.#actions = isReader
       ? pick(random, readerMixes)
@@ -171,6 +174,11 @@ export class Client {
   /** A machine that has lost its power closes no connection, so the client finds that out as by a keepalive. */
   checkConnection(): void {
     if (this.#process !== this.#processOf(this.#connection.target)) this.leave();
+  }
+
+  /** The node or gateway on which it waits in a blocking command; null if it does not. */
+  get blockedOn(): string | null {
+    return this.#isBlocked ? this.#connection.target : null;
   }
 
   /** The keys of the pop that it repeats. */
@@ -276,12 +284,21 @@ export class Client {
   }
 
   #act(): void {
-    const { isPaused, isStopped, quietTargets } = this.#audience;
+    const { isPaused, isStopped, quietTargets, world } = this.#audience;
     if (isPaused || isStopped) return;
-    if (this.#isWorker) return this.#open.length === 0 ? this.#sendPop() : undefined;
-    if (quietTargets.has(this.#connection.target)) return;
+    const isQuiet = quietTargets.has(this.#connection.target);
+    if (this.#isWorker && this.#open.length === 0) {
+      this.#sendPop();
+      if (this.#reports && !isQuiet) world.time.after(this.#pace.below(40), () => this.#report());
+    }
+    if (this.#isWorker || isQuiet) return;
     for (let left = 1 + this.#random.below(this.#burstMax); left > 0; left--)
       this.#do(pick(this.#random, this.#actions));
+  }
+
+  #report(): void {
+    if (!this.#audience.isPaused && !this.#audience.isStopped)
+      this.#do(pick(this.#random, ["publish", "command"]));
   }
 
   /** A worker repeats its command for as long as that takes elements or finds none. It creates its consumer group if that is missing. */

@@ -256,9 +256,7 @@ function freeze(context: FaultContext): void {
   const followers = whole.machines.filter((each) => shards.every(({ leader }) => leader !== each));
   const hosts = [...gateways, ...followers];
   // The loss of a process matters most to the clients that wait for it.
-  const used = audience.connections.flatMap(({ endedMs, openCount, target }) =>
-    hosts.filter(({ name }) => name === target && endedMs === Infinity && openCount > 0),
-  );
+  const used = audience.clients.flatMap(({ blockedOn }) => hosts.filter(({ name }) => name === blockedOn));
   const victim = pick(random, used.length > 0 ? used : hosts);
   const isGateway = gateways.includes(victim);
   recordFault(context, "frozen-for-good", [victim]);

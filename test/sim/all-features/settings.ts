@@ -26,7 +26,14 @@ export const settings = {
   gateways: {
     shardCounts: [1, 1, 2, 3],
     gatewayCounts: [1, 2, 3],
-    percents: { ...forGateways, "large values": 25, user: 40, revocation: 100, notifications: 50 },
+    percents: {
+      ...forGateways,
+      "only muted leaders": 20,
+      "large values": 25,
+      user: 40,
+      revocation: 100,
+      notifications: 50,
+    },
   },
   gatewayReads: {
     shardCounts: [1],
@@ -61,7 +68,8 @@ export const settings = {
       "only replaced leaders": 25,
       "only muted leaders": 35,
       "stalled gateway": 40,
-      "idle time": 40,
+      "idle time": 50,
+      "frozen process": 100,
       storm: 0,
     },
   },

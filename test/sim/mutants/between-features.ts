@@ -6,18 +6,22 @@ function mutant(name: string, summary: string, ...edits: readonly Edit[]): Mutan
   return { name, summary, histories: "allFeatures", edits };
 }
 
+function ofWorkers(name: string, summary: string, ...edits: readonly Edit[]): Mutant {
+  return { name, summary, histories: "workers", edits };
+}
+
 export const betweenFeatures: readonly Mutant[] = [
-  mutant("pop-blocks-unconfirmed", "a leader that has been replaced times out a pop by its old state", {
+  ofWorkers("pop-blocks-unconfirmed", "a leader that has been replaced times out a pop by its old state", {
     file: "node/replica/deferred-pops.ts",
     find: "round: null, waiterId: 0",
     replace: "round: command.waits?.(args) === true ? 0 : null, waiterId: 0",
   }),
-  mutant("worker-on-idle-link", "the loss of a blocked client's process is noticed late on an idle link", {
+  ofWorkers("worker-on-idle-link", "the loss of a blocked client's process is noticed late on an idle link", {
     file: "forwarding/proxy-target.ts",
     find: "if (clients.hasOpenRequests) sender.wake();",
     replace: "",
   }),
-  mutant(
+  ofWorkers(
     "subscription-confirmed-early",
     "a gateway confirms SUBSCRIBE after a second, although no node has heard of it",
     {
@@ -27,21 +31,36 @@ export const betweenFeatures: readonly Mutant[] = [
         "for (const done of waiting.splice(0)) clock.endOfTurn(done);\n    };\n    clock.after(confirmMsMax, release);",
     },
   ),
-  mutant("unsubscribe-passes-message", "UNSUBSCRIBE on a follower does not wait for earlier messages", {
+  ofWorkers("unsubscribe-passes-message", "UNSUBSCRIBE on a follower does not wait for earlier messages", {
     file: "server/client/catch-up-waits.ts",
-    find: "(!isUnsubscribing || client.inbox.subscriber.isActive)",
-    replace: "!isUnsubscribing",
+    find: "!(isSubscribing || client.inbox.subscriber.isActive)",
+    replace: "!isSubscribing",
   }),
-  mutant("seen-time-fails-exec", "the seen-time of a consumer that has found nothing is a change for WATCH", {
-    file: "commands/streams/seen-times.ts",
-    find: "changeUnwatched(keyspace, db, entry);",
-    replace: "db.changed(entry);",
-  }),
-  mutant("empty-pop-not-acknowledged", "a write passes an empty pop whose reply no replica keeps", {
+  ofWorkers(
+    "seen-time-fails-exec",
+    "the seen-time of a consumer that has found nothing is a change for WATCH",
+    {
+      file: "commands/streams/seen-times.ts",
+      find: "changeUnwatched(keyspace, db, entry);",
+      replace: "db.changed(entry);",
+    },
+  ),
+  ofWorkers("empty-pop-not-acknowledged", "a write passes an empty pop whose reply no replica keeps", {
     file: "forwarding/proxy-target.ts",
     find: "request.isDeferred && this.#session.sender.rules.acknowledgesPops",
     replace: "request.isDeferred && request.forwardedId < 0",
   }),
+  ofWorkers("own-invalidation-late", "in a pipeline, a client's own invalidation follows its next reply", {
+    file: "server/client/inbox.ts",
+    find: "cluster.hasShards || isFollowed",
+    replace: "cluster.hasShards",
+  }),
+  {
+    name: "subscription-ignores-shards",
+    summary: "a change of subscriptions does not wait for the notifications of other shards",
+    histories: "crossShard",
+    edits: [{ file: "server/client/inbox.ts", find: "if (withOtherShards &&", replace: "if (false &&" }],
+  },
   mutant("stopped-script-stays", "an operation that a limit stops keeps its earlier writes", {
     file: "engine/slots/attempt-runner.ts",
     find: "if (isKept || keyspace.savepoint === null) this.keep();",

@@ -55,7 +55,7 @@ export const gateways: readonly Mutant[] = [
     find: "if (confirmation == null) return",
     replace: "return",
   }),
-  ofReads("write-passes-unlogged-read", "a leader runs a write behind a read that it has not logged", {
+  mutant("write-passes-unlogged-read", "a leader runs a write behind a read that it has not logged", {
     file: "forwarding/proxy-target.ts",
     find: "found.isWrite && this.#unloggedCount > 0;",
     replace: "false;",

@@ -99,8 +99,9 @@ export class Inbox implements InboxPort, TrackingClient {
 
   send(message: PushMessage): void {
     // The replies of a transaction are being written, and one of them is still to come: the message must not appear between them.
-    if (!this.#client.mayWait || this.#held.length > 0) this.#held.push(message);
-    else this.#write(message);
+    if (this.#client.mayWait && (this.#held.length === 0 || message.isInvalidation)) this.#write(message);
+    else if (!message.isInvalidation) this.#held.push(message);
+    else this.#held.splice(this.#freeCount, 0, message);
   }
 
   #write(message: PushMessage): void {
@@ -120,9 +121,13 @@ export class Inbox implements InboxPort, TrackingClient {
     const endedAt = ended === null ? -1 : held.indexOf(ended);
     if (endedAt >= 0) held.splice(endedAt, 1);
     if (!this.#client.mayWait) return;
-    const awaitedAt = held.findIndex((each) => each instanceof Request);
-    for (const each of held.splice(0, awaitedAt < 0 ? held.length : awaitedAt))
-      this.#write(each as PushMessage);
+    for (const each of held.splice(0, this.#freeCount)) this.#write(each as PushMessage);
+  }
+
+  /** How many of the held messages wait for no request. */
+  get #freeCount(): number {
+    const awaitedAt = this.#held.findIndex((each) => each instanceof Request);
+    return awaitedAt < 0 ? this.#held.length : awaitedAt;
   }
 
   /** The memory of its subscriptions, here and in the replicated counts. O(subscriptions). */

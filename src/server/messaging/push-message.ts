@@ -15,12 +15,15 @@ export interface MessageTarget {
 }
 
 export class PushMessage {
+  /** It must not be late, but may come early. */
+  readonly isInvalidation: boolean;
   readonly #write: (reply: Reply) => void;
   #forTwo: Uint8Array | null = null;
   #forThree: Uint8Array | null = null;
 
   /** `write` writes the whole message, and is called when someone needs it, once a protocol. */
-  constructor(write: (reply: Reply) => void) {
+  constructor(write: (reply: Reply) => void, isInvalidation: boolean = false) {
+    this.isInvalidation = isInvalidation;
     this.#write = write;
   }
 

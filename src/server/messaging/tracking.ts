@@ -294,7 +294,7 @@ function invalidation(keys: readonly string[] | null): PushMessage {
     if (keys === null) return reply.nil();
     reply.array(keys.length);
     for (const key of keys) reply.bulk(key);
-  });
+  }, true);
 }
 
 function brokenRedirect(redirectId: number): PushMessage {

@@ -222,12 +222,12 @@ export class CallSource {
     return [isShardChannel(channel) ? "SPUBLISH" : "PUBLISH", channel, `message ${++this.#uniqueCount}`];
   }
 
-  /** A script that runs `calls`, and then returns their replies unless it `loops`. Nodes learn how each `variant` behaves. */
-  script(calls: readonly Args[], { declaresKeys, isInTransaction, loops, variant }): Args {
+  /** A script that runs `calls`, and then returns their replies unless it `loops`. It declares the keys of the first `declaredCount` calls. Nodes learn how each `variant` behaves. */
+  script(calls: readonly Args[], { declaredCount, isInTransaction, loops, variant }): Args {
     const number = ++this.#uniqueCount;
     // A node refuses a script that it has stopped shortly before.
     const end = loops && !this.isForUpgrade ? `local number = ${number} ${endlessLoop}` : "return replies";
-    const keys = declaresKeys || this.keepsToSlots ? calls.flatMap(keysIn) : [];
+    const keys = calls.slice(0, this.keepsToSlots ? Infinity : declaredCount).flatMap(keysIn);
     const encoded = calls.flatMap((args) => [String(args.length), ...args]);
     // With these flags, `maxmemory` refuses a whole operation or nothing of it, and a refusal commits nothing.
     const flags = `allow-cross-slot-keys${isInTransaction || this.#hasShards ? ",allow-oom" : ""}`;

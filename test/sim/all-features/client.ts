@@ -198,6 +198,14 @@ export class Client {
       this.#audience.world.time.after(this.#pace.below(withinMs), act);
   }
 
+  /** An idle worker blocks without a timeout. */
+  blockForLong(): void {
+    if (!this.#isWorker || this.#open.length > 0) return;
+    const args = this.#nextCallWhere((each) => commandOf(each).waits?.(each) === true);
+    const at = commandOf(args).timeoutOf?.(args)?.at;
+    if (at !== undefined && commandOf(args).waits(args)) this.#send("command", [args.with(at, "0")]);
+  }
+
   /** As in `VirtualClient`. */
   stopReading(): () => void {
     return this.#socket.stopReading();
@@ -367,7 +375,12 @@ export class Client {
   #script(isInTransaction: boolean): Args {
     const random = this.#random;
     const variant = chance(random, 50) ? 0 : random.below(scriptVariantCount);
-    const form = { declaresKeys: chance(random, 70), loops: chance(random, 5), isInTransaction, variant };
+    const form = {
+      declaredCount: pick(random, [0, 1, 1, 4, 4, 4]),
+      loops: chance(random, 5),
+      isInTransaction,
+      variant,
+    };
     return this.#audience.source.script(this.#innerCalls("noscript"), form);
   }
 
@@ -376,20 +389,12 @@ export class Client {
     if (this.#open.length > 0 || this.#audience.isStopped) return;
     const random = this.#random;
     const variant = random.below(scriptVariantCount);
-    const declaringPercent = pick(random, [99, 99, 50]);
     for (let left = pipelinedScriptCount; left > 0; left--) {
-      const calls = this.#innerCalls("noscript");
-      const call = calls.find((args) => keysIn(args).length === 1);
-      const form = {
-        declaresKeys: chance(random, declaringPercent),
-        loops: chance(random, 1),
-        isInTransaction: false,
-        variant,
-      };
-      if (call !== undefined)
-        this.#send("command", [
-          this.#audience.source.script(chance(random, 3) ? [call, this.#publish()] : [call], form),
-        ]);
+      const [call, other] = this.#innerCalls("noscript").filter((args) => keysIn(args).length === 1);
+      const form = { declaredCount: 1, loops: chance(random, 1), isInTransaction: false, variant };
+      const more =
+        other !== undefined && chance(random, 10) ? [other] : chance(random, 3) ? [this.#publish()] : [];
+      if (call !== undefined) this.#send("command", [this.#audience.source.script([call, ...more], form)]);
     }
   }
 

@@ -236,6 +236,7 @@ function idleForLong(context: FaultContext): void {
   const { character } = network;
   runSteps(world.whole, calmDown(context));
   world.whole.run(context.swarm.electionTimeoutMs);
+  for (const client of audience.clients) if (chance(random, 50)) client.blockForLong();
   rush(context);
   world.whole.run(2 * context.swarm.electionTimeoutMs);
   audience.quietTargets.clear();

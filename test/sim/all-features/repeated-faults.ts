@@ -92,7 +92,7 @@ function* pin(context: FaultContext): Steps {
   const { audience, mover, random, world } = context;
   const [kind, name] = chance(random, 40)
     ? ["DB", "1"]
-    : ["PREFIX", pick(random, audience.source.keys).slice(0, 1)];
+    : ["PREFIX", (audience.source.readBack?.[1] ?? pick(random, audience.source.keys)).slice(0, 1)];
   const end = beginCause(context, "migration", [{ name: "" }]);
   for (const subcommand of [`PIN${kind}`, `UNPIN${kind}`]) {
     // A migration would have it refused.

@@ -278,7 +278,7 @@ export const ruleLevels = {
 
   /** An operation that a limit stops is rolled back whole. Its savepoint and its reply count against its memory. */
   undoesOperations: 20,
-  /** The scripts of a cross-shard transaction run with the permissions that their user had when it was prepared, which are equal on all shards. */
+  /** A cross-shard transaction runs with the permissions that its user had when it was prepared, which are equal on all shards. */
   fixesPermissions: 20,
   /** A follower's acknowledgements tell whether its values can move to a tier. */
   reportsTier: 20,

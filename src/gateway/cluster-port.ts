@@ -23,6 +23,7 @@ export function clusterPortOf(current: () => Gateway): CommonClusterPort {
     stateError: () => null,
     // The leader waits for evictions before it answers `catchUp`.
     afterEviction: () => false,
+    afterPrepared: (done) => current().afterPrepared(done),
     afterRelay: (shardId, index, done) => current().afterRelay(shardId, index, done),
     catchUp: (done) => current().catchUp(done),
     nowMs: () => current().nowMs(),

@@ -318,6 +318,11 @@ export class Gateway implements Forwarder {
     return hasRemoteShards(this.keyspace.shard);
   }
 
+  afterPrepared(done: () => void): boolean {
+    this.crossShard?.messages.afterPrepared(done);
+    return this.crossShard !== null;
+  }
+
   afterRelay(shardId: string, index: number | null, done: () => void): boolean {
     if (index !== null) this.crossShard?.messages.afterRelay(shardId, index, done);
     return index !== null && this.crossShard !== null;

@@ -8,6 +8,7 @@ import type {
   MessageWait,
   Messaging,
   MessagingClients,
+  OtherShards,
 } from "../server/messaging/messaging.ts";
 import type { ClusterLinks } from "./cluster-links.ts";
 import type { FollowedKinds } from "./protocol.ts";
@@ -69,9 +70,11 @@ export class StreamedChanges implements MessageSource {
     return this.#hasGap && this.#behindGap.push(done) > 0;
   }
 
-  afterOtherShards(done: () => void): boolean {
+  afterOtherShards(shards: OtherShards, done: () => void): boolean {
     const { clock, config, links } = this.#options;
-    const others = this.streams.filter(({ kinds }) => kinds === "local");
+    const others = this.streams.filter(
+      ({ kinds, watch }) => kinds === "local" && (shards === "all" || shards.has(watch.id)),
+    );
     const sync = { args: ["sync"], waitMs: config.get("election-timeout") / 2, limitsReply: true };
     let openCount = others.length;
     for (const { watch } of others)

@@ -386,6 +386,11 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
     return member !== null && member.limits.eviction.wait(member.replica.stateMachine.appliedIndex, done);
   }
 
+  afterPrepared(done: () => void): boolean {
+    this.crossShard?.messages.afterPrepared(done);
+    return this.crossShard !== null;
+  }
+
   afterRelay(shardId: string, index: number | null, done: () => void): boolean {
     if (index === null && this.keyspace?.rules.countsRemoteSubscribers !== true) return false;
     this.crossShard?.messages.afterRelay(

@@ -234,6 +234,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
     );
   }
 
+  afterPrepared(): boolean {
+    return false;
+  }
+
   afterRelay(): boolean {
     return false;
   }

@@ -6,8 +6,7 @@ import { withTag } from "../../keyspace/feeds/stream-names.ts";
 import { feedErrors } from "../../resp/feed-errors.ts";
 import { selectorsAllowing } from "../../engine/permissions/permission.ts";
 import type { KeyUse, Selector } from "../../engine/permissions/selector.ts";
-import { defaultUserName } from "../../engine/permissions/user.ts";
-import { restrictedUser, usersOf } from "../../engine/permissions/users.ts";
+import { type PermissionContext, restrictedClient } from "../../engine/permissions/users.ts";
 import type { DataContext, LocalContext } from "../../engine/context.ts";
 
 const reading: KeyUse = { reads: true, writes: false };
@@ -15,13 +14,13 @@ const writing: KeyUse = { reads: false, writes: true };
 
 /** The error reply if the user may not run `CHANGEFEED subcommand` on the feed; else null. */
 export function denialOfChange(
-  { commands, keyspace }: Pick<DataContext, "commands" | "keyspace">,
+  context: PermissionContext,
   userId: string,
   subcommand: string,
   feed: FeedDefinition,
 ): string | null {
-  // The log does not name the default user.
-  const user = restrictedUser(userId || defaultUserName, usersOf(keyspace.definitions, commands));
+  const { commands, keyspace } = context;
+  const user = restrictedClient(context, userId);
   if (user === null) return null;
   const tagged = withTag(feed.name.replace(/[*?[\\]/g, "\\$&"), "*");
   const mayRead = (selector: Selector): boolean => selector.allowsPattern(feed.pattern, reading);

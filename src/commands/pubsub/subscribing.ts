@@ -139,7 +139,7 @@ function listen({ client }: LocalContext, args: readonly string[], kind: Subscri
     client.inbox.subscriber.add(kind, name);
     confirm(client, `${prefixes[kind]}subscribe`, name, kind);
   }
-  client.inbox.confirmWhenReported();
+  client.inbox.confirmWhenReported(kind, args.slice(1));
 }
 
 function stopListening({ client }: LocalContext, args: readonly string[], kind: SubscriptionKind): void {
@@ -148,7 +148,7 @@ function stopListening({ client }: LocalContext, args: readonly string[], kind: 
     client.inbox.subscriber.remove(kind, name);
     confirm(client, `${prefixes[kind]}unsubscribe`, name, kind);
   }
-  client.inbox.confirmWhenReported();
+  client.inbox.confirmWhenReported(kind, []);
   // Who has nothing to end gets an answer all the same.
   if (names.length === 0) confirm(client, `${prefixes[kind]}unsubscribe`, null, kind);
 }

@@ -9,8 +9,8 @@ import { SearchError } from "../../search/limits.ts";
 import { type Schema, schemaOf } from "../../search/schema.ts";
 import { selectorsAllowing } from "../../engine/permissions/permission.ts";
 import type { Selector } from "../../engine/permissions/selector.ts";
-import { defaultUserName, type User } from "../../engine/permissions/user.ts";
-import { restrictedUser, usersOf } from "../../engine/permissions/users.ts";
+import type { User } from "../../engine/permissions/user.ts";
+import { restrictedClient } from "../../engine/permissions/users.ts";
 import { indirectDenial } from "../../engine/call-report.ts";
 import type { DataContext, LocalContext } from "../../engine/context.ts";
 import type { DataCommand } from "../../engine/command.ts";
@@ -118,8 +118,8 @@ export function isPermitted(
   );
 }
 
-function restrictedAsker({ commands, keyspace, user }: Asker): User | null {
-  return restrictedUser(user || defaultUserName, usersOf(keyspace.definitions, commands));
+function restrictedAsker(asker: Asker): User | null {
+  return restrictedClient(asker, asker.user);
 }
 
 function covers(selector: Selector, prefixes: readonly string[], writes: boolean): boolean {

@@ -9,8 +9,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { plainWith, type Work } from "../../engine/limits/work.ts";
 import { selectorsAllowing } from "../../engine/permissions/permission.ts";
 import type { KeyUse } from "../../engine/permissions/selector.ts";
-import { defaultUserName } from "../../engine/permissions/user.ts";
-import { restrictedUser, usersOf } from "../../engine/permissions/users.ts";
+import { restrictedClient } from "../../engine/permissions/users.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { TimeSeries } from "../../values/time-series/time-series.ts";
 import { holds, type TypedEntry } from "../typed-entry.ts";
@@ -68,9 +67,9 @@ export function mayUseKeys(
   keys: readonly string[],
   use: KeyUse,
 ): boolean {
-  const { caller, commands, keyspace } = context;
+  const { caller, commands } = context;
   if (keys.length === 0 || caller.isNode === true) return true;
-  const user = restrictedUser(context.user || defaultUserName, usersOf(keyspace.definitions, commands));
+  const user = restrictedClient(context, context.user);
   if (user === null) return true;
   const selectors = selectorsAllowing(user, commands, call, context.dbIndex);
   if (selectors.some((selector) => keys.every((key) => selector.allowsKey(key, use)))) return true;

@@ -9,7 +9,7 @@ import { relayedCommand } from "../../shard-entries/spreading.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ShardEnvironment } from "../member.ts";
 
-export interface MessageWaitsOptions extends Pick<ShardEnvironment, "clock"> {
+export interface MessageWaitsOptions extends Pick<ShardEnvironment, "clock" | "config"> {
   readonly calls: Pick<ShardCalls, "ask">;
   readonly keyspace: () => Keyspace;
   /** As `ClusterPort.catchUp`. */
@@ -21,6 +21,7 @@ export class MessageWaits {
   readonly #options: MessageWaitsOptions;
   /** The waits of this turn share one call for each shard. */
   readonly #publishers = new Map<ShardId, { index: number; readonly waiting: (() => void)[] }>();
+  readonly #subscribers: (() => void)[] = [];
   /** By shard: the newest entry whose publisher was answered before all other shards had its messages. */
   readonly #unrelayed = new Map<ShardId, number>();
 
@@ -60,12 +61,35 @@ export class MessageWaits {
   /** Waits until this node has applied the messages that its shard has committed, or has prepared as a part of a transaction. */
   afterDelivery(done: () => void): void {
     const { catchUp, keyspace } = this.#options;
-    // A read of the whole shard waits for all locks.
-    const args = validateArgs({ keys: [], isWhole: true }, []);
-    this.#ask(keyspace().shard?.id ?? "", args, () => catchUp(done) || done());
+    this.#ask(keyspace().shard?.id ?? "", wholeReadArgs(), () => catchUp(done) || done());
+  }
+
+  /**
+   * Waits until all shards have run the parts that they have prepared, or for half of `election-timeout`. A write's reply does not wait for
+   * its parts, so their notifications can come later.
+   */
+  afterPrepared(done: () => void): void {
+    const { calls, clock, config, keyspace } = this.#options;
+    if (this.#subscribers.push(done) > 1) return;
+    clock.endOfTurn(() => {
+      const waiting = this.#subscribers.splice(0);
+      const { shard } = keyspace();
+      const shardIds = [shard?.id ?? "", ...(shard?.remoteShards.keys() ?? [])];
+      const untilMs = clock.monotonicMs() + config.get("election-timeout") / 2;
+      let openCount = shardIds.length;
+      for (const shardId of shardIds)
+        calls.ask({ shardId, args: wholeReadArgs(), isRepeatable: true, untilMs, abortAtMs: untilMs }, () => {
+          if (--openCount === 0) for (const each of waiting) each();
+        });
+    });
   }
 
   #ask(shardId: ShardId, args: readonly string[], done: (outcome: CallOutcome) => void): void {
     this.#options.calls.ask({ shardId, args, isRepeatable: true }, done);
   }
+}
+
+/** A read of the whole shard waits for all locks. */
+function wholeReadArgs(): readonly string[] {
+  return validateArgs({ keys: [], isWhole: true }, []);
 }

@@ -106,7 +106,7 @@ export class TwoPhaseCommit {
   readonly #unsent = new Set<ShardId>();
   /** A COMMIT has been sent, and nothing has shown that it is void. */
   #mayBeCommitted = false;
-  /** The calls within a script are checked only when they run, which may be after the decision. */
+  /** Some permissions, such as those for a script's calls, are checked only when a part runs, which may be after the decision. */
   readonly #fixesPermissions: boolean;
 
   constructor(attempt: Attempt, findings: Findings) {
@@ -119,9 +119,7 @@ export class TwoPhaseCommit {
     this.#giveUpAtMs = waitMsMax === null ? null : this.#startedMs + waitMsMax;
     this.id = findings.rounds?.nextId(startMs) ?? `${startMs}-${randomHex(random, idDigits)}`;
     this.#renewal = new LockRenewal(attempt.session, this.id, findings.pace);
-    this.#fixesPermissions =
-      rulesOfAllShards(attempt.session).fixesPermissions &&
-      foundCalls(attempt.session.commands, attempt.plan.steps).some(({ command }) => command.runsOthers);
+    this.#fixesPermissions = rulesOfAllShards(attempt.session).fixesPermissions;
   }
 
   *run(): Task<AttemptResult> {
@@ -406,9 +404,8 @@ export class TwoPhaseCommit {
     this.#hear(decided.clockMs);
     session.counts.commits++;
     const steps = verdict.runsSteps ? [...plan.steps, ...verdict.late] : verdict.late;
-    // The keys stay locked until their shard has finished, so the client waits for that only if there are notifications.
-    const mayNotify = session.config.get("notify-keyspace-events").size > 0;
-    const known = mayNotify ? null : knownReplies(steps, plan.home, decided);
+    const known = knownReplies(steps, plan.home, decided);
+    // The keys stay locked until their shard has finished, so the client need not wait for that.
     if (known !== null) startTask(this.#finishUnheard(decided, endings));
     const byShard = known ?? (yield* this.#finish(decided, endings));
     // Pipelines keep their throughput. Those of tracking clients do not come here.

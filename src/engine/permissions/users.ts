@@ -8,6 +8,10 @@ import type { CommandTable } from "../table.ts";
 import { defaultUserName, isBuiltIn, User } from "./user.ts";
 import { findUser, userNameOf } from "./user-id.ts";
 
+/** A command that is checked before it runs has no caller yet. */
+export type PermissionContext = Pick<DataContext, "commands" | "keyspace"> &
+  Partial<Pick<DataContext, "caller">>;
+
 /** Built users that nobody has asked for since they were deleted; more than so many are forgotten. */
 const staleCountMax = 1000;
 
@@ -90,11 +94,19 @@ export function dropWaitersOf(context: DataContext, name: string): void {
  * Whose permissions count for what the running command runs in its turn (transactions, scripts), by the replicated state alone;
  * null when everything is allowed. Ask once, then `denialFor` for each command.
  */
-export function restrictedCaller({ caller, keyspace, commands }: DataContext): User | null {
-  const { permissions, user } = caller;
-  if (permissions === "") return null;
+export function restrictedCaller(context: DataContext): User | null {
+  return context.caller.user === "" ? null : restrictedClient(context, context.caller.user);
+}
+
+/** The same for a command that checks permissions itself. `userId` is "" for the default user, whom the log does not name. */
+export function restrictedClient(
+  { caller, commands, keyspace }: PermissionContext,
+  userId: string,
+): User | null {
   const users = usersOf(keyspace.definitions, commands);
-  return permissions === undefined ? restrictedUser(user, users) : users.build(userNameOf(user), permissions);
+  const fixed = userId === "" ? undefined : caller?.permissions;
+  if (fixed === undefined) return restrictedUser(userId || defaultUserName, users);
+  return fixed === "" ? null : users.build(userNameOf(userId), fixed);
 }
 
 /** What the caller may do now, as a text that is equal on all shards that have the same user. It is empty if everything is allowed. */

@@ -67,8 +67,8 @@ export interface InboxPort {
   track(options: TrackingOptions | null): void;
   /** Shows the client all that the clients of this node send from now on. */
   monitor(): void;
-  /** Holds the client's replies until the replicated subscriber counts have its last change. */
-  confirmWhenReported(): void;
+  /** Holds the client's replies until the replicated subscriber counts have its last change, and the messages for the `added` names arrive. */
+  confirmWhenReported(kind: SubscriptionKind, added: readonly string[]): void;
 }
 
 export type FollowerMode = OptionValue<"follower-mode">;

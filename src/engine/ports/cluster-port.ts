@@ -23,6 +23,7 @@ export interface WitnessState {
 export type CommonClusterPort = Pick<
   ClusterPort,
   | "afterEviction"
+  | "afterPrepared"
   | "afterRelay"
   | "catchUp"
   | "clusterId"
@@ -92,6 +93,8 @@ export interface ClusterPort {
    * the one that this node has applied last. The result is as for `catchUp`.
    */
   afterRelay(shardId: string, index: number | null, done: () => void): boolean;
+  /** Waits until the shards have finished the cross-shard transactions that they have prepared. The result is as for `catchUp`. */
+  afterPrepared(done: () => void): boolean;
   /** On a leader: waits for the eviction that the applied writes have made due. The result is as for `catchUp`. */
   afterEviction(done: () => void): boolean;
   /** Whether cluster-wide options are replicated: this node is a member, and all members support that. See settings.ts. */

@@ -12,7 +12,7 @@ import type { LocalCommand } from "../../engine/command.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { mayMatchEvents } from "../messaging/shard-changes.ts";
+import type { OtherShards } from "../messaging/messaging.ts";
 import type { Client } from "./client.ts";
 
 /** A catch-up that holds up no command of its client. */
@@ -24,9 +24,6 @@ export interface CatchUp {
   onDone: (() => void) | null;
 }
 
-/** What a command waits for. Only `all messages` includes those that come from other shards without passing through the own shard's log. */
-type Aim = "users" | "messages" | "all messages";
-
 /** The clients of one node that wait for it to catch up. */
 export class CatchUpWaits {
   readonly #cluster: Pick<ClusterPort, "catchUp" | "leading">;
@@ -35,7 +32,7 @@ export class CatchUpWaits {
   readonly #alongside = new Map<Client, CatchUp>();
   /** The client whose wait has just ended, while its input is processed. */
   #released: Client | null = null;
-  #releasedAim: Aim = "users";
+  #releasedShards: OtherShards | null = null;
   /** All of that input had arrived when the wait began; otherwise the wait counts for the first command only. */
   #isForAllInput = false;
 
@@ -54,7 +51,7 @@ export class CatchUpWaits {
         this.#hold(client)
       );
     if (this.#awaitsGap(client)) return true;
-    const isHeld = this.#hold(client, mayConcernOtherShards(command, args) ? "all messages" : "messages");
+    const isHeld = this.#hold(client, client.inbox.otherShardsOf(command.keySpecs.length > 0, args.slice(1)));
     if (isHeld && !isSubscribing) this.#unsubscribing.add(client);
     return isHeld;
   }
@@ -98,8 +95,9 @@ export class CatchUpWaits {
     return isWaiting;
   }
 
-  #hold(client: Client, aim: Aim = "users"): boolean {
-    if (client === this.#released && (aim !== "all messages" || this.#releasedAim === aim)) {
+  /** With `shards` the client waits for messages, which a leader has; otherwise for the users. */
+  #hold(client: Client, shards: OtherShards | null = null): boolean {
+    if (client === this.#released && covers(this.#releasedShards, shards)) {
       if (!this.#isForAllInput) this.#released = null;
       return false;
     }
@@ -109,7 +107,7 @@ export class CatchUpWaits {
       this.#waiting.delete(client);
       this.#unsubscribing.delete(client);
       this.#released = client;
-      this.#releasedAim = aim;
+      this.#releasedShards = shards;
       this.#isForAllInput = client.lastActiveAtMs === lastActiveAtMs;
       client.access.hasNewestUsers = hasCaughtUp;
       client.connection.resume();
@@ -117,17 +115,16 @@ export class CatchUpWaits {
       this.#released = null;
     };
     const isWaiting =
-      aim === "users"
-        ? this.#cluster.catchUp(release)
-        : client.inbox.afterCommitted(aim === "all messages", release);
+      shards === null ? this.#cluster.catchUp(release) : client.inbox.afterCommitted(shards, release);
     if (isWaiting) this.#waiting.add(client);
     return isWaiting;
   }
 }
 
-/** Whether a change of subscriptions may be about shard channels or keyspace notifications. Without names, it ends all subscriptions. */
-function mayConcernOtherShards({ keySpecs }: LocalCommand, [, ...names]: readonly string[]): boolean {
-  return keySpecs.length > 0 || names.length === 0 || names.some((name) => mayMatchEvents("pattern", name));
+/** Whether a wait for the messages of `awaited` has included those of `wanted`. Null stands for a wait for the users. */
+function covers(awaited: OtherShards | null, wanted: OtherShards | null): boolean {
+  if (awaited === "all" || wanted === null) return true;
+  return wanted !== "all" && wanted.values().every((shardId) => awaited?.has(shardId) === true);
 }
 
 /** Whether this node has to catch up with the leader before it runs a local command. */

@@ -2,9 +2,10 @@
 // for MONITOR. It also knows which commands such a client may still send.
 
 import { stringsOf } from "../../base/argument-views.ts";
+import { keySlot } from "../../base/key-slot.ts";
 import { CallReport, readsIndirectly } from "../../engine/call-report.ts";
 import type { CommandGroup } from "../../engine/command.ts";
-import type { InboxPort, TrackingOptions } from "../../engine/ports/client-port.ts";
+import type { InboxPort, SubscriptionKind, TrackingOptions } from "../../engine/ports/client-port.ts";
 import { keysTouched } from "../../engine/slots/ownership.ts";
 import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { ClientClass } from "../../config/option.ts";
@@ -13,7 +14,8 @@ import type { Reply } from "../../resp/reply.ts";
 import type { Client } from "./client.ts";
 import type { ClientOutput } from "./client-output.ts";
 import { ClientTracking } from "../messaging/client-tracking.ts";
-import type { Messaging } from "../messaging/messaging.ts";
+import type { Messaging, OtherShards } from "../messaging/messaging.ts";
+import { mayMatchEvents } from "../messaging/shard-changes.ts";
 import type { PushMessage } from "../messaging/push-message.ts";
 import { Subscriber } from "../messaging/subscriber.ts";
 import type { TrackingClient } from "../messaging/tracking.ts";
@@ -22,6 +24,7 @@ import { expectsEviction } from "../../coordination/cross-shard/eviction-waits.t
 /** The kinds of subscriptions. */
 const subscriptionKinds = ["channel", "pattern", "shard"] as const;
 const subscriptionBytes = 400;
+const noShards: OtherShards = new Set();
 const publishingGroups: ReadonlySet<CommandGroup> = new Set(["pubsub", "scripting", "transactions"]);
 
 /** Owned by its client, which calls `close` when it goes. */
@@ -165,8 +168,11 @@ export class Inbox implements InboxPort, TrackingClient {
     });
   }
 
-  confirmWhenReported(): void {
-    for (const wait of this.#messaging.source.afterSubscribing) this.#awaitOthers(wait);
+  confirmWhenReported(kind: SubscriptionKind, added: readonly string[]): void {
+    const { afterSubscribing, afterSubscribingToEvents } = this.#messaging.source;
+    for (const wait of afterSubscribing) this.#awaitOthers(wait);
+    if (afterSubscribingToEvents !== undefined && added.some((name) => mayMatchEvents(kind, name)))
+      this.#awaitOthers(afterSubscribingToEvents);
   }
 
   /** `begin` returns false if there is nothing to wait for. */
@@ -264,22 +270,40 @@ export class Inbox implements InboxPort, TrackingClient {
         this.#awaitRelay(shardId, index);
   }
 
-  /** Waits for the messages that have been committed by now; for those of other shards only `withOtherShards`. As `ClusterPort.catchUp`. */
-  afterCommitted(withOtherShards: boolean, done: (hasCaughtUp: boolean) => void): boolean {
+  /** Those that a change of the subscriptions with these names concerns; without names, of all that the client has. */
+  otherShardsOf(areShardChannels: boolean, names: readonly string[]): OtherShards {
+    const { cluster, config } = this.#client.context;
+    const shard = cluster.hasShards ? cluster.keyspace?.shard : null;
+    if (shard == null) return noShards;
+    const namesOf = (kind: SubscriptionKind): readonly string[] =>
+      names.length === 0 ? this.subscriber.names(kind) : (kind === "shard") === areShardChannels ? names : [];
+    const hasEvents = subscriptionKinds.some((kind) =>
+      namesOf(kind).some((name) => mayMatchEvents(kind, name)),
+    );
+    if (hasEvents && config.get("notify-keyspace-events").size > 0) return "all";
+    return new Set(namesOf("shard").map((name) => shard.table.ownerOf(keySlot(name))));
+  }
+
+  /** Waits for the messages that the own shard and `shards` have committed by now. As `ClusterPort.catchUp`. */
+  afterCommitted(shards: OtherShards, done: (hasCaughtUp: boolean) => void): boolean {
     const { cluster } = this.#client.context;
     let [openCount, hasCaughtUp] = [0, false];
     const ended = (isCurrent: boolean = false): void => {
       hasCaughtUp ||= isCurrent;
       if (--openCount === 0) done(hasCaughtUp);
     };
-    if (!cluster.leading && cluster.catchUp(ended)) openCount++;
-    if (withOtherShards && this.#messaging.source.afterOtherShards(ended)) openCount++;
-    return openCount > 0;
+    const begin = (): boolean => {
+      if (!cluster.leading && cluster.catchUp(ended)) openCount++;
+      if (this.#messaging.source.afterOtherShards(shards, ended)) openCount++;
+      return openCount > 0;
+    };
+    return (shards === "all" && cluster.afterPrepared(() => begin() || done(false))) || begin();
   }
 
   /** The client has ended its input, and has all replies. A subscriber still gets the messages from before, such as its own. */
   inputEnded(): void {
-    if (this.subscriber.isActive) this.#awaitOthers((done) => this.afterCommitted(true, done));
+    if (this.subscriber.isActive)
+      this.#awaitOthers((done) => this.afterCommitted(this.otherShardsOf(false, []), done));
   }
 
   /** As `MessageSource.afterGap`. */

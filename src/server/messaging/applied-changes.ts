@@ -10,7 +10,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { slotOfName } from "../../shard-state/pins.ts";
 import { KeyWatch } from "./key-watch.ts";
 import { MessageGaps } from "./message-gaps.ts";
-import type { MessageSource, MessageWait, Messaging, MessagingClients } from "./messaging.ts";
+import type { MessageSource, MessageWait, Messaging, MessagingClients, OtherShards } from "./messaging.ts";
 import { mayMatchEvents, ShardChanges } from "./shard-changes.ts";
 import { ShardChannels } from "./shard-channels.ts";
 import { SubscriberReports } from "./subscriber-reports.ts";
@@ -39,10 +39,8 @@ export interface AppliedChangesOptions {
 /** One for each node. */
 export class AppliedChanges implements MessageSource {
   readonly shardChanges: ShardChanges;
-  readonly afterSubscribing: readonly MessageWait[] = [
-    (done) => this.#reports.afterReport(done),
-    (done) => this.shardChanges.eventReaders.afterStart(done),
-  ];
+  readonly afterSubscribing: readonly MessageWait[] = [(done) => this.#reports.afterReport(done)];
+  readonly afterSubscribingToEvents: MessageWait = (done) => this.shardChanges.eventReaders.afterStart(done);
   readonly #messaging: Messaging;
   readonly #options: AppliedChangesOptions;
   readonly #reports: SubscriberReports;
@@ -124,8 +122,9 @@ export class AppliedChanges implements MessageSource {
     this.#options.observe(this.#keyWatch.isNeeded ? this.#keyWatch : null);
   }
 
-  afterOtherShards(done: () => void): boolean {
-    return this.shardChanges.eventReaders.afterCommitted(done);
+  /** A node has only the shard channels of its own shard. */
+  afterOtherShards(shards: OtherShards, done: () => void): boolean {
+    return shards === "all" && this.shardChanges.eventReaders.afterCommitted(done);
   }
 
   afterTracking(done: () => void): boolean {

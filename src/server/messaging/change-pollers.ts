@@ -40,8 +40,8 @@ interface Reader {
   failureCount: number;
   /** On the monotonic clock. */
   readonly startedMs: number;
-  /** Each is called after every answer or failure. */
-  readonly observers: Set<() => void>;
+  /** Is called when the cursor has moved. */
+  advanced: (() => void) | null;
 }
 
 const retryMs = { step: 20, max: 1000 } as const;
@@ -54,6 +54,8 @@ export class ChangePollers {
   readonly #options: ChangePollersOptions;
   readonly #readers = new Map<string, Reader>();
   readonly #waiting: (() => void)[] = [];
+  /** The callers of `afterCommitted`, those of the current round first. */
+  readonly #catchingUp: (() => void)[] = [];
   /** The slot table's revision at the last poll; null if no client wanted changes then. */
   #tableRevision: number | null = null;
   #isStopped = false;
@@ -91,38 +93,41 @@ export class ChangePollers {
   }
 
   /**
-   * Calls `done` later, when the changes that the other shards have committed by now have been received, or after half of `election-timeout`.
-   * False, without a call, if no shard is polled.
+   * Calls `done` later, when the changes that the other shards have committed by now have been received, or at the latest after
+   * `election-timeout`. False, without a call, if no shard is polled.
    */
   afterCommitted(done: () => void): boolean {
-    const { clock, cluster, config, kind } = this.#options;
-    const open = new Set(this.#readers.values().filter(({ state }) => state !== "starting"));
-    if (open.size === 0) return false;
-    const waitMs = config.get("election-timeout") / 2;
-    const end = (reader: Reader): void => {
-      if (!open.delete(reader) || open.size > 0) return;
-      timer.cancel();
-      clock.endOfTurn(done);
-    };
-    const timer = clock.after(waitMs, () => open.forEach(end));
-    for (const reader of open)
-      // A first poll is answered with the position of a node that has caught up with its leader.
-      cluster.shards?.poll(
-        reader.address,
-        changesArgs(reader.shardId, kind, firstCursor, null),
-        waitMs,
-        (answer) => {
-          const due = batchOf(answer)?.cursor;
-          const observe = (): void => {
-            if (due !== undefined && open.has(reader) && !hasReached(reader.cursor, due)) return;
-            reader.observers.delete(observe);
-            if (due !== undefined) end(reader);
-          };
-          reader.observers.add(observe);
-          observe();
-        },
-      );
+    if (!this.#some("hearing") && !this.#some("failing")) return false;
+    if (this.#catchingUp.push(done) === 1) this.#options.clock.endOfTurn(() => this.#catchUp());
     return true;
+  }
+
+  /** Each question takes a connection, so the callers share one round, and later ones wait for the next. */
+  #catchUp(): void {
+    const { clock, cluster, config, kind } = this.#options;
+    const callerCount = this.#catchingUp.length;
+    const open = new Set(this.#readers.values().filter(({ state }) => state !== "starting"));
+    const waitMs = config.get("election-timeout") / 2;
+    const end = (): void => {
+      timer.cancel();
+      for (const reader of open) reader.advanced = null;
+      open.clear();
+      for (const done of this.#catchingUp.splice(0, callerCount)) clock.endOfTurn(done);
+      if (this.#catchingUp.length > 0) clock.endOfTurn(() => this.#catchUp());
+    };
+    const timer = clock.after(open.size === 0 ? 0 : waitMs, end);
+    for (const reader of open) {
+      // A first poll is answered with the position of a node that has caught up with its leader.
+      const args = changesArgs(reader.shardId, kind, firstCursor, null);
+      cluster.shards?.poll(reader.address, args, waitMs, (answer) => {
+        const due = batchOf(answer)?.cursor;
+        if (due === undefined || !open.has(reader)) return;
+        reader.advanced = (): void => {
+          if (hasReached(reader.cursor, due) && open.delete(reader) && open.size === 0) end();
+        };
+        reader.advanced();
+      });
+    }
   }
 
   stop(): void {
@@ -138,7 +143,7 @@ export class ChangePollers {
       address: "",
       failureCount: 0,
       startedMs: this.#options.clock.monotonicMs(),
-      observers: new Set(),
+      advanced: null,
     };
     this.#readers.set(shardId, reader);
     this.#options.clock.endOfTurn(() => this.#request(reader));
@@ -155,12 +160,19 @@ export class ChangePollers {
     // A first poll is answered at once, and clients wait for it. If it takes long all the same, the link or the shard may be slow.
     const electionMs = config.get("election-timeout");
     const timeoutMs =
-      reader.state === "starting" && failureCount === 0 ? electionMs : pollWaitMs + 2 * electionMs;
+      reader.state === "starting" && (failureCount === 0 || !this.#isPatient(reader))
+        ? electionMs
+        : pollWaitMs + 2 * electionMs;
     const isMarked = kind === "keys" && rulesAt(cluster.shards.levelOf(shardId)).marksChanges;
     const args = changesArgs(shardId, kind, cursor, isMarked ? cluster.nodeId : null);
     cluster.shards.poll(address, args, timeoutMs, (answer) => {
       if (this.#readers.get(shardId) === reader) this.#answered(reader, answer, isMarked);
     });
+  }
+
+  #isPatient({ startedMs }: Reader): boolean {
+    const { clock, patienceMs } = this.#options;
+    return clock.monotonicMs() - startedMs < patienceMs();
   }
 
   #nodesOf({ shardId }: Reader): readonly { readonly address: string }[] {
@@ -178,14 +190,13 @@ export class ChangePollers {
       Object.assign(reader, { state: "hearing", cursor: batch.cursor, failureCount: 0 });
       const texts = kind === "keys" && !isMarked ? markedKeysOfPlain(batch.texts, !hasGap) : batch.texts;
       if (texts.length > 0) heard(texts);
+      reader.advanced?.();
       clock.endOfTurn(() => this.#request(reader));
     } else {
       const hasUntried = patienceMs() > 0 && reader.failureCount + 1 < this.#nodesOf(reader).length;
-      const waitsOn = hasUntried || clock.monotonicMs() - reader.startedMs < patienceMs();
-      if (reader.state !== "starting" || !waitsOn) reader.state = "failing";
+      if (reader.state !== "starting" || !(hasUntried || this.#isPatient(reader))) reader.state = "failing";
       clock.after(Math.min(retryMs.max, retryMs.step * reader.failureCount++), () => this.#request(reader));
     }
-    for (const observe of reader.observers) observe();
     this.#update();
   }
 

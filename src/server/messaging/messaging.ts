@@ -15,16 +15,21 @@ import { Tracking, type TrackingClient } from "./tracking.ts";
 /** Calls `done` later. False, without a call, if there is nothing to wait for. */
 export type MessageWait = (done: () => void) => boolean;
 
+/** The shards whose messages concern a change of subscriptions: all for keyspace notifications, and its owner for a shard channel. */
+export type OtherShards = "all" | ReadonlySet<string>;
+
 /** Where messages and changes of keys come from: the log that a node applies, or the links of a gateway. */
 export interface MessageSource {
   /** The number of this process's subscribers to `name` may have changed. */
   subscribersChanged(kind: SubscriptionKind, name: string): void;
   /** What a change of subscriptions waits for: the end of a gap in the messages, which may yet be filled. */
   afterGap?(done: () => void): boolean;
-  /** It also waits for the notifications and shard messages that other shards have committed, as `ClusterPort.catchUp` does for the own one. */
-  afterOtherShards(done: () => void): boolean;
+  /** It also waits for the messages that these shards have committed, as `ClusterPort.catchUp` does for the own one. */
+  afterOtherShards(shards: OtherShards, done: () => void): boolean;
   /** What the reply to a change of subscriptions waits for. */
   readonly afterSubscribing: readonly MessageWait[];
+  /** What it also waits for if the client has subscribed to keyspace notifications. */
+  readonly afterSubscribingToEvents?: MessageWait;
   /** Some client has switched tracking or MONITOR on or off. */
   trackingChanged(): void;
   /** What the reply to CLIENT TRACKING ON waits for. */

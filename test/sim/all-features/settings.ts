@@ -79,8 +79,8 @@ export const settings = {
     percents: {
       ...forShards,
       "cluster clients": 100,
-      archive: 50,
-      "skewed shard": 50,
+      archive: 60,
+      "skewed shard": 80,
       "search workload": 35,
       definitions: 80,
     },

@@ -114,3 +114,44 @@ test("a write on several shards causes no keymiss", () => {
   whole.run(1000);
   expect(received).toEqual(["[message, __keyevent@0__:keymiss, {a}none]"]);
 });
+
+test("UNSUBSCRIBE waits for the part of an acknowledged write that a slow shard has yet to run", () => {
+  const { world, whole, leader } = worldOf(2);
+  const { received, send } = subscriberOf(whole, leader, channel, "__keyspace@0__:{a}k");
+  for (const machine of whole.machines)
+    machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 20, backgroundMsMax: 21, loopMsMax: 21 };
+  world.talk(leader, "MSET {a}k 1 {b}k 1");
+  send("UNSUBSCRIBE");
+  whole.run(1000);
+  expect(received.map((text) => /\w+/.exec(text)[0])).toEqual([
+    "message",
+    "message",
+    "unsubscribe",
+    "unsubscribe",
+  ]);
+});
+
+test("many subscribers of notifications share their connections to another shard", () => {
+  const { world, whole, leader } = worldOf(2);
+  subscriberOf(whole, leader, channel);
+  const clientCount = () =>
+    world.shards[1].machines.reduce((sum, { process }) => sum + process.server.clientCount, 0);
+  const countBefore = clientCount();
+  for (let left = 50; left > 0; left--)
+    whole.time.after(left / 5, () =>
+      whole.connect(leader.name).send(["SUBSCRIBE", channel], () => undefined),
+    );
+  whole.run(500);
+  expect(clientCount() - countBefore).toBeLessThanOrEqual(1);
+});
+
+test.each(["leader", "gateway"])("other subscribers on a %s do not wait for a silent shard", (role) => {
+  const { world, whole, hostOf } = worldOf(2);
+  const host = hostOf(role);
+  subscriberOf(whole, host, channel);
+  const { received, send } = subscriberOf(whole, host, "news");
+  world.cut(host, world.shards[1].machines);
+  send("QUIT");
+  whole.run(50);
+  expect(received).toEqual(["OK", "closed"]);
+});

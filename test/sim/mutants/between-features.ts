@@ -59,7 +59,13 @@ export const betweenFeatures: readonly Mutant[] = [
     name: "subscription-ignores-shards",
     summary: "a change of subscriptions does not wait for the notifications of other shards",
     histories: "crossShard",
-    edits: [{ file: "server/client/inbox.ts", find: "if (withOtherShards &&", replace: "if (false &&" }],
+    edits: [
+      {
+        file: "server/client/inbox.ts",
+        find: 'size > 0) return "all";',
+        replace: "size > 0) return noShards;",
+      },
+    ],
   },
   mutant("stopped-script-stays", "an operation that a limit stops keeps its earlier writes", {
     file: "engine/slots/attempt-runner.ts",

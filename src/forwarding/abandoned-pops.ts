@@ -1,4 +1,4 @@
-// Pops that were forwarded for a client which has gone since. The leader may take an element for it before it hears of that. This node finds
+// Pops that were forwarded for a client which has gone since, or has been told that their outcome is unknown. The leader may take an element for it before it hears of that. This node finds
 // the reply in its log, and has the element requeued.
 
 import type { ReplyBuffer } from "../resp/reply-buffer.ts";
@@ -7,6 +7,8 @@ import type { Outstanding } from "./origin-clients.ts";
 import type { ProxyOriginOptions } from "./proxy-origin.ts";
 
 type Options = Pick<ProxyOriginOptions, "clock" | "unheard" | "waiting">;
+
+type Abandoned = Pick<Outstanding, "reply" | "request" | "requestId" | "returned" | "waiterId">;
 
 export class AbandonedPops {
   readonly #options: Options;
@@ -22,12 +24,11 @@ export class AbandonedPops {
   }
 
   /** Does nothing for a command that takes no elements. */
-  readonly add = ({ request, requestId, reply, returned, term, waiterId }: Outstanding): void => {
+  readonly add = ({ request, requestId, reply, returned, waiterId }: Abandoned): void => {
     if (request.command.requeue === undefined) return;
     if (reply !== null) this.#options.unheard.add(request, reply);
     else if (waiterId !== 0) this.#options.waiting.watch(waiterId, request);
-    else if (term !== 0 && !returned)
-      this.#open.set(requestId, { request, atMs: this.#options.clock.monotonicMs() });
+    else if (!returned) this.#open.set(requestId, { request, atMs: this.#options.clock.monotonicMs() });
   };
 
   /** This node has applied a request. If it is one of these, `buffer` has its reply, or it waits as `waiterId`. */

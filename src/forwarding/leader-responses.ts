@@ -96,7 +96,7 @@ export class LeaderResponses {
     const { hasLog = true, unheard } = this.#options;
     if (response.kind === "reply" && response.tookMs !== undefined) oldest.request.tookMs = response.tookMs;
     if (response.kind !== "reply") {
-      this.#clients.answerUnknown(client, this.#clients.takeOldest(client).request);
+      this.#clients.answerUnknown(client, this.#clients.takeOldest(client));
       this.#clients.settle(client);
     } else if (oldest.reply === null && hasLog && isAwaited(oldest, response.bytes))
       // Kept for the case that this node does not apply the command in time.

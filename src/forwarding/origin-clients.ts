@@ -135,10 +135,13 @@ export class OriginClients {
   /** Requests that were answered with an unknown outcome. */
   unknownCount = 0;
   readonly #options: Options;
+  readonly #givenUp: (outstanding: Outstanding) => void;
   #nextClientId = 1;
 
-  constructor(options: Options) {
+  /** `givenUp` is called for each request whose outcome stays unknown, before its client is told so. */
+  constructor(options: Options, givenUp: (outstanding: Outstanding) => void) {
     this.#options = options;
+    this.#givenUp = givenUp;
   }
 
   /** The caller sets the time, the term and the index of the result. */
@@ -227,14 +230,16 @@ export class OriginClients {
     for (const outstanding of client.outstanding.slice(last + 1)) this.markReturned(client, outstanding);
     this.lost.delete(client);
     for (let i = 0; i <= last && client.outstanding.length > 0; i++) {
-      const { request, reply } = this.takeOldest(client);
-      if (reply === null) this.answerUnknown(client, request);
-      else client.requester.answeredByLeader(request, reply);
+      const oldest = this.takeOldest(client);
+      if (oldest.reply === null) this.answerUnknown(client, oldest);
+      else client.requester.answeredByLeader(oldest.request, oldest.reply);
     }
     this.settle(client);
   }
 
-  answerUnknown(client: OriginClient, request: Request): void {
+  answerUnknown(client: OriginClient, outstanding: Outstanding): void {
+    const { request } = outstanding;
+    this.#givenUp(outstanding);
     this.unknownCount++;
     client.requester.reply.error(request.isWrite ? errors.timeoutNoReply : errors.timeoutNoReplyToRead);
     client.requester.answered(request);

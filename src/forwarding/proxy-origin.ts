@@ -27,14 +27,14 @@ import { GoneClient } from "./gone-client.ts";
 import type { Assumption, SentRequest } from "../peer/proxy-codec.ts";
 import { noNode, type NodeId, type Term } from "../raft/types.ts";
 import type { SentWrite } from "./kept-replies.ts";
-import type { Request, Requester } from "../engine/requests/request.ts";
+import { Request, type Requester } from "../engine/requests/request.ts";
 import { userIdUnder } from "../engine/permissions/user-id.ts";
 import { LinkCalls } from "./link-calls.ts";
 import type { UnheardAnswers } from "./unheard-answers.ts";
 import { AbandonedPops } from "./abandoned-pops.ts";
 import { LeaderResponses } from "./leader-responses.ts";
 import { LoggedOutcomes } from "./logged-outcomes.ts";
-import { type OriginClient, OriginClients } from "./origin-clients.ts";
+import { type OriginClient, OriginClients, type Outstanding } from "./origin-clients.ts";
 
 /** Where the log of another shard stood. */
 export type LogPosition = Pick<SentWrite, "index" | "term">;
@@ -130,7 +130,7 @@ export class ProxyOrigin {
 
   constructor(options: ProxyOriginOptions) {
     this.#options = options;
-    this.#clients = new OriginClients(options);
+    this.#clients = new OriginClients(options, (outstanding) => this.#abandon(outstanding));
     this.#abandoned = new AbandonedPops(options);
     this.calls = new LinkCalls(options);
     const work = { clients: this.#clients, calls: this.calls, abandoned: this.#abandoned };
@@ -286,6 +286,21 @@ export class ProxyOrigin {
       return successor.waits();
     }
     this.#clients.remove(requester, this.#abandoned.add);
+  }
+
+  /** The client will not get the reply of a pop that this node may still apply, for example behind a snapshot. */
+  #abandon({ request, requestId }: Outstanding): void {
+    const { hasLog, unheard } = this.#options;
+    const { command, dbIndex, isWrite, requester } = request;
+    if (hasLog === false || command.requeue === undefined) return;
+    const copy = new Request(
+      new GoneClient(requester, this, unheard),
+      command,
+      request.args,
+      dbIndex,
+      isWrite,
+    );
+    this.#abandoned.add({ request: copy, requestId, reply: null, returned: false, waiterId: 0 });
   }
 
   /**

@@ -7,7 +7,7 @@ import { feedErrors } from "../../resp/feed-errors.ts";
 import { selectorsAllowing } from "../../engine/permissions/permission.ts";
 import type { KeyUse, Selector } from "../../engine/permissions/selector.ts";
 import { type PermissionContext, restrictedClient } from "../../engine/permissions/users.ts";
-import type { DataContext, LocalContext } from "../../engine/context.ts";
+import type { LocalContext } from "../../engine/context.ts";
 
 const reading: KeyUse = { reads: true, writes: false };
 const writing: KeyUse = { reads: false, writes: true };

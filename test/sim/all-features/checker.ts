@@ -257,7 +257,7 @@ export class Checker {
   }
 
   /** A pop that does not block is like any write whose reply is lost. A moved or delivered element is still in the data. */
-  #checkTaken({ execution: { atMs }, operation }: Write): void {
+  #checkTaken({ execution: { atMs, loggedMs = atMs }, operation }: Write): void {
     const mayBeLost = timeoutMsOf(operation) !== null && commandOf(operation.calls[0]).pop !== undefined;
     const { causes } = this.#run;
     // A pop that ends at its timeout during an outage relies on a node that still has its reply.
@@ -266,7 +266,10 @@ export class Checker {
     // During a fault, a node or gateway keeps asking for the reply after its client has gone.
     const askedMs = causes.had("server", [atMs, atMs]) ? patienceMs : 0;
     const untilMs = operation.reply === null ? atMs + askedMs : Math.max(atMs, operation.answeredMs);
-    if (isUnknown && (!mayBeLost || causes.explain("lost element", operation, [atMs, untilMs]))) return;
+    // An entry may be committed long after the process that would put its element back has died.
+    const hasDied = causes.had("loss", [loggedMs, atMs], operation.connection.target);
+    const fromMs = hasDied ? loggedMs : atMs;
+    if (isUnknown && (!mayBeLost || causes.explain("lost element", operation, [fromMs, untilMs]))) return;
     const { endedMs, hasLeft } = operation.connection;
     const end = `the connection was closed at ${endedMs} by the ${hasLeft ? "client" : "server"}`;
     throw new Error(

@@ -13,6 +13,7 @@ import { type Connection, errorOf, type Operation, signaturesOf, timeoutMsOf } f
  *   memory        the process, or a node, is short of memory
  *   disk          a node is short of disk space
  *   restart       all nodes of a shard restart, without waiting for gateways to catch up
+ *   snapshot      the node has installed a snapshot in the place of entries that it has not applied
  *   migration     a slot or a prefix is changing its owner
  *   old level     the cluster runs at the previous feature level
  *   clock         the wall clock of a node jumps
@@ -33,6 +34,7 @@ export type CauseKind =
   | "memory"
   | "disk"
   | "restart"
+  | "snapshot"
   | "migration"
   | "old level"
   | "clock"
@@ -241,6 +243,13 @@ export const acceptedDeviations: readonly Row[] = [
     deviation: "lost element",
     cause: "All nodes of a shard have restarted before the reply has reached the client's node or gateway.",
     holds: ({ had }) => had("restart"),
+  },
+  {
+    deviation: "lost element",
+    cause:
+      "The client's node has lost the leader's reply, and gets that entry only in a snapshot. The client is told that the outcome is unknown.",
+    holds: ({ connection, had, operation }) =>
+      hasUnknownOutcome(operation) && had("snapshot", connection.target),
   },
 ];
 

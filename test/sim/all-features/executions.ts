@@ -30,6 +30,8 @@ export interface Execution {
   readonly level: number;
   /** In the world's time. */
   readonly atMs: number;
+  /** When a leader has appended its entry; undefined if that is not known. */
+  readonly loggedMs?: number;
   /** The time at which it has run. A pipeline's is known only when all logs have been replayed. */
   readonly clockMsOf: () => number;
   /** Its reply if that is an error; otherwise null. Undefined for the calls of a pipeline, of which each may be refused. */
@@ -51,11 +53,22 @@ export interface Execution {
 export class CommitTimes {
   /** By the shard's id and the index. */
   readonly byShard = new Map<string, Map<number, number>>();
+  /** By the shard's id, the term and the index: when the entry was appended. */
+  readonly appended = new Map<string, number>();
   readonly #world: VirtualWorld;
+  readonly #lastIndexes = new WeakMap<object, number>();
 
   constructor(world: VirtualWorld) {
     this.#world = world;
-    world.observers.push(observerOfSteps(() => this.#look()));
+    world.observers.push(observerOfSteps((machine) => (this.#lookAtLog(machine.process.node), this.#look())));
+  }
+
+  #lookAtLog(node): void {
+    const lastIndex = node.member?.raft.lastIndex ?? 0;
+    const seenIndex = this.#lastIndexes.get(node) ?? lastIndex;
+    this.#lastIndexes.set(node, lastIndex);
+    for (let index = lastIndex; node.leading && index > seenIndex; index--)
+      this.appended.set(`${node.clusterId} ${node.currentTerm} ${index}`, this.#world.time.nowMs);
   }
 
   #look(): void {
@@ -85,7 +98,11 @@ export function recordPipelines() {
 }
 
 /** In the order in which they took effect. */
-export function executionsOf(world: VirtualWorld, { byShard }: CommitTimes, pipelines): Execution[] {
+export function executionsOf(
+  world: VirtualWorld,
+  { appended, byShard }: CommitTimes,
+  pipelines,
+): Execution[] {
   const partClocks = new Map<string, number>();
   const { executeSeparately } = Runner.prototype;
   let replay: LogReplay;
@@ -97,7 +114,7 @@ export function executionsOf(world: VirtualWorld, { byShard }: CommitTimes, pipe
     const all = [...byShard].flatMap(([id, times]) => {
       const reference = world.invariants.referenceOf(id);
       replay = reference.begun(new LogReplay(pipelines, partClocks));
-      return replay.replay(reference.entries, times);
+      return replay.replay(reference.entries, times, (term, index) => appended.get(`${id} ${term} ${index}`));
     });
     const byStep = Map.groupBy(all, ({ servedBy }) => servedBy);
     const withServed = (one: Execution) =>
@@ -130,6 +147,7 @@ export class LogReplay extends StateMachine {
   /** The evicted keys whose slots this shard does not own yet. */
   #evicted: { dbIndex: number; key: string; evictedMs: number }[] = [];
   #atMs = 0;
+  #loggedMs: number | undefined;
 
   constructor(pipelines, partClocks: Map<string, number>) {
     const [ended, messages, reply] = [[], [], new ReplyBuffer()];
@@ -151,7 +169,7 @@ export class LogReplay extends StateMachine {
     this.#partClocks = partClocks;
   }
 
-  replay(entries, commitTimes: ReadonlyMap<number, number>): Execution[] {
+  replay(entries, commitTimes: ReadonlyMap<number, number>, appendedMs?): Execution[] {
     // A command such as LTRIM is announced even if it changes nothing.
     const announced = (): void => void this.#published.push("");
     this.keyspace.observer = {
@@ -163,6 +181,7 @@ export class LogReplay extends StateMachine {
     };
     for (const [index, { body, membership, stampMs, term }] of entries) {
       this.#atMs = commitTimes.get(index);
+      this.#loggedMs = appendedMs?.(term, index);
       const expires = this.keyspace.nextDeadlineMs <= stampMs;
       this.beginEntry({ index, stampMs, term, membership });
       if (expires) this.#add("expiry", [], "");
@@ -273,6 +292,7 @@ export class LogReplay extends StateMachine {
       calls,
       level,
       atMs: this.#atMs,
+      loggedMs: this.#loggedMs,
       clockMsOf: () => clockMs,
       error,
       ...details,

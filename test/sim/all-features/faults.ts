@@ -110,6 +110,7 @@ export class Faults {
       const all = shards.find(({ machines }) => machines.includes(machine))?.machines ?? [];
       const sinceMs = nowMs - electionTimeoutsOfRestart * context.swarm.electionTimeoutMs;
       forgotAtMs.set(machine, nowMs);
+      beginCause(context, "snapshot", [machine])();
       if (all.every((each) => each.isWitness || forgotAtMs.get(each) >= sinceMs))
         beginRestart(context, all)();
     };

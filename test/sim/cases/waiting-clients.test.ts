@@ -164,3 +164,17 @@ test("what comes while the leader has not heard of the end of a follower's clien
   world.settle();
   expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[a, b, c]");
 });
+
+test("an element is requeued if the client's node applies its pop after it has given up on the reply", () => {
+  const scene = new Scene(9, { "leader-wait-timeout": "300" });
+  const { world, leader, follower } = scene;
+  scene.push("RPUSH queue a");
+  world.call(follower, ["LPOP", "other"]);
+  world.network.cut(leader, follower);
+  scene.wait(follower, "BLPOP queue 0");
+  scene.untilAnswered();
+  world.network.heal();
+  world.run(3000);
+  expect(scene.answers).toEqual([expect.stringMatching(/^-TIMEOUT/)]);
+  expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[a]");
+});

@@ -280,6 +280,8 @@ export const ruleLevels = {
   undoesOperations: 20,
   /** A cross-shard transaction runs with the permissions that its user had when it was prepared, which are equal on all shards. */
   fixesPermissions: 20,
+  /** The reads with which a cross-shard write finds out what to do cause no `keymiss` notification. */
+  hidesProbes: 20,
   /** A follower's acknowledgements tell whether its values can move to a tier. */
   reportsTier: 20,
   /** The sender of a pop or a refused write that was answered without the log acknowledges the reply, and the client's later writes wait for that. */

@@ -92,9 +92,16 @@ export async function writeKeys(server, keys) {
 
 /** All that `writeKeys` has set is there. */
 export async function expectKeys(server, keys) {
+  expectValues(await readKeys(server, keys), keys);
+}
+
+export async function readKeys(server, keys) {
   const client = await server.connect();
-  const all = keysOf(keys);
-  const values = await client.askAll(all.map((key) => ["GET", key]));
-  expect(all.filter((key, at) => values[at] !== valueOf(key, keys.valueBytes))).toEqual([]);
+  const values = await client.askAll(keysOf(keys).map((key) => ["GET", key]));
   client.close();
+  return values;
+}
+
+export function expectValues(values, keys) {
+  expect(keysOf(keys).filter((key, at) => values[at] !== valueOf(key, keys.valueBytes))).toEqual([]);
 }

@@ -20,11 +20,24 @@ import type { KeysOfShards } from "../../engine/slots/all-shards-view.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
 import type { WatchedKey } from "../../engine/transactions/watch-tokens.ts";
 import type { KeyEvents } from "../../keyspace/feeds/feed.ts";
-import { valueTypes } from "../../values/table.ts";
 import type { ValueType } from "../../values/value.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import { type NamedKey, type TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
 import { roundOf } from "../../shard-state/transactions.ts";
+import {
+  readDetails,
+  readExpiry,
+  readKeysOfShards,
+  readNeeds,
+  readSizes,
+  readStubs,
+  writeDetails,
+  writeExpiry,
+  writeKeysOfShards,
+  writeNeeds,
+  writeSizes,
+  writeStubs,
+} from "./message-fields.ts";
 
 /** The command that waits in order to reserve a key (commands/waiting/reservations.ts). */
 export const reserveName = "raft.reserve";
@@ -518,76 +531,6 @@ export function readOutcome(reader: TextReader): Outcome {
     endings,
     needs: needs === null || reader.isAtEnd ? needs : { ...needs, details: readDetails(reader) },
   };
-}
-
-function writeNeeds(writer: TextWriter, needs: Needs | null | undefined): TextWriter {
-  return writer.optional(needs, ({ certainCount, isWhole, keys, listings }) =>
-    writer.keys(keys).number(certainCount).flag(isWhole).keys(listings),
-  );
-}
-
-function readNeeds(reader: TextReader): Needs | null {
-  return reader.optional(() => ({
-    keys: reader.keys(),
-    certainCount: reader.number(),
-    isWhole: reader.flag(),
-    listings: reader.keys(),
-  }));
-}
-
-function writeDetails(writer: TextWriter, details: NeedsDetails): TextWriter {
-  const { certainListingCount, certainReadCount, isWholeCertain, reads } = details;
-  return writer.keys(reads).number(certainReadCount).number(certainListingCount).flag(isWholeCertain);
-}
-
-function readDetails(reader: TextReader): NeedsDetails {
-  return {
-    reads: reader.keys(),
-    certainReadCount: reader.number(),
-    certainListingCount: reader.number(),
-    isWholeCertain: reader.flag(),
-  };
-}
-
-/** An expiry time may be beyond the safe integers. */
-function writeExpiry(writer: TextWriter, { dbIndex, key, expireAtMs }: KeyExpiry): TextWriter {
-  return writer.number(dbIndex).text(key).text(String(expireAtMs));
-}
-
-function readExpiry(reader: TextReader): KeyExpiry {
-  const expiry = { ...reader.key(), expireAtMs: Number(reader.text()) };
-  reader.isValid &&= Number.isInteger(expiry.expireAtMs);
-  return expiry;
-}
-
-function writeStubs(writer: TextWriter, stubs: readonly Stub[]): TextWriter {
-  return writer.list(stubs, (stub) => writeExpiry(writer, stub).text(stub.type));
-}
-
-function readStubs(reader: TextReader): readonly Stub[] {
-  return reader.list(() => {
-    const expiry = readExpiry(reader);
-    const type = reader.text();
-    reader.isValid &&= Object.hasOwn(valueTypes, type);
-    return { ...expiry, type: type as ValueType };
-  });
-}
-
-function writeSizes(writer: TextWriter, stubs: readonly Stub[]): TextWriter {
-  return writer.list(stubs, ({ sizeBytes }) => writer.number(sizeBytes ?? 0));
-}
-
-function readSizes(reader: TextReader, stubs: readonly Stub[]): readonly Stub[] {
-  const sizes = reader.list(() => reader.number());
-  return stubs.map((stub, at) => ({ ...stub, sizeBytes: sizes[at] ?? 0 }));
-}
-
-function writeKeysOfShards(writer: TextWriter, { counts, names }: KeysOfShards): TextWriter {
-  return writer.keys(names).list(counts, (count) => writer.number(count));
-}
-
-function readKeysOfShards(reader: TextReader): KeysOfShards {
-  return { names: reader.keys(), counts: reader.list(() => reader.number()) };
 }
 
 /** The inverse of `readPieces`. */

@@ -130,8 +130,8 @@ function outcomeOf(context: DataContext, { transactions }: Shard, prepare: Prepa
 
 /** They are not the client's reads, so a missing key causes no `keymiss` notification. */
 function runProbes(context: DataContext, { probes }: Prepare): readonly string[] {
-  const { changes } = context.keyspace;
-  changes.announcesMisses = false;
+  const { changes, rules } = context.keyspace;
+  changes.announcesMisses = !rules.hidesProbes;
   try {
     return runCalls(context, probes, 2);
   } finally {

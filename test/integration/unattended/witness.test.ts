@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
-import { expectKeys, untilField, WitnessSite, writeKeys } from "../../support/witness-site.ts";
+import { expectValues, readKeys, untilField, WitnessSite, writeKeys } from "../../support/witness-site.ts";
 
 const flags = ["--election-timeout", "500", "--leader-wait-timeout", "100"];
 
@@ -20,10 +20,10 @@ scenario("the cluster waits for the node with the writes that the witness has dr
   }
   await lost.start();
   // On a busy machine, the node that has come back may hand over to the other one.
-  const leader = await until("a leader that serves", async () => {
-    const { leader: found } = await site.whole();
-    return (await found.ask("DBSIZE")) === keys.count ? found : null;
+  const values = await until("a leader that serves", async () => {
+    const found = await readKeys((await site.whole()).leader, keys);
+    return found.some((value) => /^-(MOVED|CLUSTERDOWN) /.test(value)) ? null : found;
   });
-  await expectKeys(leader, keys);
+  expectValues(values, keys);
   for (const node of site.nodes) await untilField(node, "awaited_nodes", "");
 });

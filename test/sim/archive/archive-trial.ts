@@ -195,7 +195,7 @@ export class ArchiveTrial {
 /** A restore finishes the transactions that have committed. Whether a slot differs only by what those here do: they create a feed's stream. */
 function isFinished(before, after) {
   const [one, other] = [before, after].map((text) => new Set(text.split("\n").filter(Boolean)));
-  const isNewStream = (line) => other.has(line) && /^0 \S*(feed|all) 0 \w+$/.test(line);
+  const isNewStream = (line) => other.has(line) && /^0 \S*(feed|all)(\{\w+\})? 0 \w+$/.test(line);
   return [...one.symmetricDifference(other)].every(isNewStream);
 }
 

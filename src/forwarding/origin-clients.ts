@@ -135,11 +135,11 @@ export class OriginClients {
   /** Requests that were answered with an unknown outcome. */
   unknownCount = 0;
   readonly #options: Options;
-  readonly #givenUp: (outstanding: Outstanding) => void;
+  readonly #givenUp: (client: OriginClient, outstanding: Outstanding) => void;
   #nextClientId = 1;
 
   /** `givenUp` is called for each request whose outcome stays unknown, before its client is told so. */
-  constructor(options: Options, givenUp: (outstanding: Outstanding) => void) {
+  constructor(options: Options, givenUp: (client: OriginClient, outstanding: Outstanding) => void) {
     this.#options = options;
     this.#givenUp = givenUp;
   }
@@ -239,7 +239,7 @@ export class OriginClients {
 
   answerUnknown(client: OriginClient, outstanding: Outstanding): void {
     const { request } = outstanding;
-    this.#givenUp(outstanding);
+    this.#givenUp(client, outstanding);
     this.unknownCount++;
     client.requester.reply.error(request.isWrite ? errors.timeoutNoReply : errors.timeoutNoReplyToRead);
     client.requester.answered(request);

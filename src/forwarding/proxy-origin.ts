@@ -53,8 +53,10 @@ export interface ProxyOriginOptions {
   readonly term: () => Term;
   /** False if this node never applies the leader's log. */
   readonly hasLog?: boolean;
-  /** While this is true, the writes that went to `leader` and whose outcome a log can still show do not time out. */
-  readonly awaitsOutcomes?: (leader: NodeId) => boolean;
+  /** Whether the outcomes of the writes that went to `leader` cannot be learned now, for lack of a leader that this process hears. */
+  readonly lacksLeader?: (leader: NodeId) => boolean;
+  /** Such writes do not time out meanwhile. Pops whose clients no longer wait never do. */
+  readonly isPatient?: () => boolean;
   /** When that leader was last busy, or a large entry of its log last advanced on its way to this node. Commands wait behind both. */
   readonly leaderProgressMs?: (leader: NodeId) => number;
   /** For a request to another shard whose outcome can be asked for there: it replaces `term`. */
@@ -130,7 +132,7 @@ export class ProxyOrigin {
 
   constructor(options: ProxyOriginOptions) {
     this.#options = options;
-    this.#clients = new OriginClients(options, (outstanding) => this.#abandon(outstanding));
+    this.#clients = new OriginClients(options, (client, outstanding) => this.#abandon(client, outstanding));
     this.#abandoned = new AbandonedPops(options);
     this.calls = new LinkCalls(options);
     const work = { clients: this.#clients, calls: this.calls, abandoned: this.#abandoned };
@@ -288,19 +290,18 @@ export class ProxyOrigin {
     this.#clients.remove(requester, this.#abandoned.add);
   }
 
-  /** The client will not get the reply of a pop that this node may still apply, for example behind a snapshot. */
-  #abandon({ request, requestId }: Outstanding): void {
-    const { hasLog, unheard } = this.#options;
-    const { command, dbIndex, isWrite, requester } = request;
-    if (hasLog === false || command.requeue === undefined) return;
-    const copy = new Request(
-      new GoneClient(requester, this, unheard),
-      command,
-      request.args,
-      dbIndex,
-      isWrite,
-    );
-    this.#abandoned.add({ request: copy, requestId, reply: null, returned: false, waiterId: 0 });
+  /** The client will not get the reply of a pop. Its outcome is still sought, in this node's log or on the leader's shard. */
+  #abandon({ leader }: OriginClient, { index, request, requestId, term }: Outstanding): void {
+    const { clock, hasLog, unheard } = this.#options;
+    const { args, command, dbIndex, isWrite, requester } = request;
+    if (command.requeue === undefined || (hasLog === false && (term === 0 || requester.isClosed))) return;
+    const copy = new Request(new GoneClient(requester, this, unheard), command, args, dbIndex, isWrite);
+    if (hasLog !== false)
+      return this.#abandoned.add({ request: copy, requestId, reply: null, returned: false, waiterId: 0 });
+    const successor = this.#clients.clientOf(copy.requester);
+    Object.assign(this.#clients.add(successor, copy, requestId), { index, term, sentAtMs: Infinity });
+    Object.assign(successor, { broken: true, leader, lostAtMs: clock.monotonicMs() });
+    this.#clients.lost.add(successor);
   }
 
   /**
@@ -321,7 +322,8 @@ export class ProxyOrigin {
         this.responses.large.check(client, responseMs);
         client.followOutput();
       } else if (
-        this.#options.awaitsOutcomes?.(client.leader) === true &&
+        (this.#options.isPatient?.() === true || client.requester instanceof GoneClient) &&
+        this.#options.lacksLeader?.(client.leader) === true &&
         this.outcomes.hasOpenWrite(client)
       ) {
         restartTimeouts(client, nowMs);
@@ -333,7 +335,7 @@ export class ProxyOrigin {
     }
     for (const client of this.#clients.lost)
       if (nowMs - client.lostAtMs >= leaderWaitMs) this.#giveUpLost(client);
-    if (this.#options.awaitsOutcomes?.(noNode) === true) this.#abandoned.renew();
+    if (this.#options.lacksLeader?.(noNode) === true) this.#abandoned.renew();
     this.#abandoned.expire(dueMs);
   }
 

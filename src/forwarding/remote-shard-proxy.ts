@@ -136,7 +136,8 @@ export class RemoteShardProxy {
       clock: options.clock,
       memory: options.links.memoryBudget ?? unlimitedMemory,
       term: () => 0,
-      awaitsOutcomes: (to) => options.config.get("standalone") && !this.#lost.hasLeader(to),
+      lacksLeader: (to) => !this.#lost.hasLeader(to),
+      isPatient: options.config.watch("standalone"),
       positionFor: (request, to) => this.#lost.positionFor(request, to),
       reads: options.chosenLinks && {
         confirm: options.chosenLinks.confirm,

@@ -469,11 +469,6 @@ export class ClusterMember {
     );
   }
 
-  /** Under `standalone yes`: the outcomes of open writes are still to be shown by a leader, so no time limit applies to them. */
-  get awaitsOutcomes(): boolean {
-    return this.#options.config.get("standalone") && !this.hasCurrentLeader;
-  }
-
   /** Ends the waiting of a requester's command; `done` is told whether it has waited. */
   unblock(requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void): void {
     const { blocked, proxyOrigin } = this;

@@ -51,7 +51,8 @@ export class CatchUpWaits {
         this.#hold(client)
       );
     if (this.#awaitsGap(client)) return true;
-    const isHeld = this.#hold(client, client.inbox.otherShardsOf(command.keySpecs.length > 0, args.slice(1)));
+    const names = command.changesSubscriptions === true ? args.slice(1) : [];
+    const isHeld = this.#hold(client, client.inbox.otherShardsOf(command.keySpecs.length > 0, names));
     if (isHeld && !isSubscribing) this.#unsubscribing.add(client);
     return isHeld;
   }

@@ -50,8 +50,8 @@ interface Cursor {
   at: number;
   /** What the specification has replied to the next operation so far. */
   tried: Set<string>;
-  /** Its WATCH, while that can still be placed in a later state. */
-  openWatch: Operation | null;
+  /** Each WATCH that can still be placed in a later state. There are several if the outcome of a transaction is unknown. */
+  openWatches: Operation[];
 }
 
 /** A timeout may end so much too early, because clocks count whole milliseconds. */
@@ -80,7 +80,7 @@ export class Checker {
     this.#cursors = new Map(
       run.connections.map((connection) => [
         connection,
-        { connection, at: 0, tried: new Set(), openWatch: null },
+        { connection, at: 0, tried: new Set(), openWatches: [] },
       ]),
     );
     for (const [place, { operation }] of run.writes.entries()) {
@@ -119,9 +119,8 @@ export class Checker {
 
   #advance(cursor: Cursor): void {
     const { operations } = cursor.connection;
-    const { openWatch } = cursor;
-    if (openWatch !== null && this.#hasBegunBy(openWatch.answeredMs))
-      this.#watched.get(openWatch).last = this.#specification.watch(openWatch);
+    cursor.openWatches = cursor.openWatches.filter(({ answeredMs }) => this.#hasBegunBy(answeredMs));
+    for (const watch of cursor.openWatches) this.#watched.get(watch).last = this.#specification.watch(watch);
     for (; cursor.at < operations.length && this.#settles(cursor, operations[cursor.at]); cursor.at++) {
       cursor.tried.clear();
       this.#run.placed?.(operations[cursor.at], this.#state);
@@ -149,7 +148,8 @@ export class Checker {
     const { answeredMs, kind, reply, sentMs } = operation;
     if (kind === "watch") {
       const first = this.#specification.watch(operation);
-      this.#watched.set((cursor.openWatch = operation), { first, last: first });
+      this.#watched.set(operation, { first, last: first });
+      cursor.openWatches.push(operation);
     }
     if (kind === "subscribe" || kind === "unsubscribe")
       return textOf(reply).startsWith(`[${operation.calls[0].join(", ")}, `);
@@ -233,7 +233,7 @@ export class Checker {
     if (!isHeard && attempt !== null && expected.kind !== "nil" && expected.kind !== "error")
       this.#taken.push({ ...write, reply: expected });
     if (!isHeard) return;
-    cursor.openWatch = null;
+    cursor.openWatches = [];
     if (!isSameReply(operation, expected, operation.reply))
       this.#fail(cursor, `the specification replies ${brief(textOf(expected), 400)}`);
   }
@@ -265,7 +265,7 @@ export class Checker {
       hasUnknownOutcome(operation) || (mayBeLost && causes.had("restart", [atMs, operation.answeredMs]));
     // During a fault, a node or gateway keeps asking for the reply after its client has gone.
     const askedMs = causes.had("server", [atMs, atMs]) ? patienceMs : 0;
-    const untilMs = operation.reply === null ? atMs + askedMs : Math.max(atMs, operation.answeredMs);
+    const untilMs = Math.max(atMs, operation.reply === null ? 0 : operation.answeredMs) + askedMs;
     // An entry may be committed long after the process that would put its element back has died.
     const hasDied = causes.had("loss", [loggedMs, atMs], operation.connection.target);
     const fromMs = hasDied ? loggedMs : atMs;

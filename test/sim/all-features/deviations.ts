@@ -249,7 +249,7 @@ export const acceptedDeviations: readonly Row[] = [
     cause:
       "The client's node has lost the leader's reply, and gets that entry only in a snapshot. The client is told that the outcome is unknown.",
     holds: ({ connection, had, operation }) =>
-      hasUnknownOutcome(operation) && had("snapshot", connection.target),
+      hasUnknownOutcome(operation) && had("snapshot", connection.target) && !had("loss", connection.target),
   },
 ];
 
@@ -418,6 +418,8 @@ export class Causes {
     const isClosedByOperator = wasUserDeleted || this.had("kill", untilEnd, connection.name);
     const isSpared =
       operation?.reply === null && !connection.hasLeft && losses.length === 0 && !isClosedByOperator;
+    // A client that has got TIMEOUT has not gone, so its element is put back unless its process dies.
+    const isStillThere = operation?.reply != null && losses.length === 0;
     const scene: Scene = {
       operation,
       connection,
@@ -425,7 +427,8 @@ export class Causes {
       isOnGateway: connection.target.startsWith("g"),
       had: (kind, host) => this.had(kind, [fromMs, toMs], host),
       isPatient: this.#times.isPatient,
-      isLossUnnoticed: fromMs <= noticedMs && !(connection.hasEndedInput === true && isSpared),
+      isLossUnnoticed:
+        fromMs <= noticedMs && !isStillThere && !(connection.hasEndedInput === true && isSpared),
       wasUserDeleted,
       hasTransferred,
       hasWaited: toMs - fromMs >= this.#times.catchUpMs,

@@ -471,3 +471,17 @@ test("a blocked consumer that is deleted is not created again until it is served
   operator.ask("XADD s 2-0 f v");
   expect(consumer.ask()).toEqual(["[[s, [[2-0, [f, v]]]]]"]);
 });
+
+test("an element is requeued on another shard that is heard again long after its pop has timed out", () => {
+  const { world, whole, leader, network } = worldOf({
+    shards: 2,
+    settings: { standalone: "no", "follower-mode": "standalone" },
+  });
+  const worker = world.talk(leader, "RPUSH {b}jobs one");
+  const heals = world.shards[1].machines.map(({ name }) => network.cut(name, leader.name));
+  expect(worker.ask("BLPOP {b}jobs 0")[0]).toStartWith("-TIMEOUT");
+  whole.run(12_000);
+  for (const heal of heals) heal();
+  whole.run(3000);
+  expect(worker.ask("LRANGE {b}jobs 0 -1")).toEqual(["[one]"]);
+});

@@ -173,6 +173,7 @@ test("an element is requeued if the client's node applies its pop after it has g
   world.network.cut(leader, follower);
   scene.wait(follower, "BLPOP queue 0");
   scene.untilAnswered();
+  world.run(12_000);
   world.network.heal();
   world.run(3000);
   expect(scene.answers).toEqual([expect.stringMatching(/^-TIMEOUT/)]);

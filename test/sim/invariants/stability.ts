@@ -9,7 +9,7 @@
 //
 // While the leader and its followers in touch are a majority of the voters, no node of the cluster enters a new term,
 // unless the leader has told another to take over, or an administrator has forced an election. Nor does that leader leave
-// office by itself, unless it was removed, or could not commit anything in its term. A witness that leads serves nobody, and is
+// office by itself, unless it was removed or demoted, or could not commit anything in its term. A witness that leads serves nobody, and is
 // rightly deposed by a data node.
 
 import type { NodeId, Term } from "../../../src/raft/types.ts";
@@ -77,7 +77,8 @@ export class Stability {
     if (term !== this.#newestTerm || this.#ending.has(term)) return;
     this.#ending.add(term);
     const hasCommitted = raft.termAt(raft.commitIndex) === term;
-    if (term !== this.#contactTerm || !hasCommitted || raft.isRemoved) return;
+    const isVoter = raft.membership.members.some(({ id, voting }) => voting && id === raft.id);
+    if (term !== this.#contactTerm || !hasCommitted || !isVoter) return;
     this.#checkInTouch(`${leader.name} leaves office`, leader, health, nowMs);
   }
 

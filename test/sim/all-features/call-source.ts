@@ -86,6 +86,8 @@ function askingForNewEntries(args: Args): Args {
 export class CallSource {
   /** Those that its commands often use. */
   readonly keys: readonly string[];
+  /** If there are any, the commands use no other keys. */
+  readonly fewKeys: readonly string[];
   readonly seesAllKeys: boolean;
   /** The cluster begins at the previous feature level, which does not undo a script that it stops. */
   readonly isForUpgrade: boolean;
@@ -103,8 +105,6 @@ export class CallSource {
   readBack: Args | null = null;
   readonly #commands;
   readonly #hasShards: boolean;
-  /** If there are any, the commands use no other keys. */
-  readonly #fewKeys: readonly string[];
   readonly #timeoutsMs: readonly number[];
   #uniqueCount = 0;
   #largeBytesLeft = 0;
@@ -130,7 +130,7 @@ export class CallSource {
     this.meetsMaxmemory = meetsMaxmemory;
     this.isForUpgrade = isForUpgrade;
     const groups = new Set([pick(random, queueGroups)]);
-    this.#fewKeys = hasFewKeys ? ["jobs", "tasks"].slice(random.below(2)) : [];
+    this.fewKeys = hasFewKeys ? ["jobs", "tasks"].slice(random.below(2)) : [];
     for (const group of hasFewKeys ? [] : [...Object.keys(fillers), "generic", "server"])
       if (chance(random, group === "string" || group === "generic" ? 30 : group === "server" ? 20 : 10))
         groups.add(group);
@@ -164,7 +164,7 @@ export class CallSource {
       const args = draw();
       const command = commandOf(args);
       const places = keysOf(command, command.beforeLogging?.(args) ?? args);
-      const keyFor = (arg: string): string => (this.#fewKeys.length > 0 ? pick(random, this.#fewKeys) : arg);
+      const keyFor = (arg: string): string => (this.fewKeys.length > 0 ? pick(random, this.fewKeys) : arg);
       return args.map((arg, at) => (places.includes(at) ? prefix + keyFor(arg) : arg));
     };
   }

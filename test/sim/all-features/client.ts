@@ -198,9 +198,9 @@ export class Client {
       this.#audience.world.time.after(this.#pace.below(withinMs), act);
   }
 
-  /** An idle worker blocks without a timeout. */
+  /** If it is idle, it may block without a timeout. */
   blockForLong(): void {
-    if (!this.#isWorker || this.#open.length > 0) return;
+    if (this.#open.length > 0 || !chance(this.#random, this.#isWorker ? 60 : 20)) return;
     const args = this.#nextCallWhere((each) => commandOf(each).waits?.(each) === true);
     const at = commandOf(args).timeoutOf?.(args)?.at;
     if (at !== undefined && commandOf(args).waits(args)) this.#send("command", [args.with(at, "0")]);

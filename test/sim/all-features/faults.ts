@@ -197,7 +197,7 @@ function* calmDown({ audience, swarm }: FaultContext): Steps {
   for (const target of audience.targets()) audience.quietTargets.add(target);
   yield electionTimeoutMs / 4;
   // Workers alone do not empty a list whose elements they move in a circle.
-  const all = new Set(clients.flatMap(({ polledKeys }) => polledKeys));
+  const all = new Set([...audience.source.fewKeys, ...clients.flatMap(({ polledKeys }) => polledKeys)]);
   clients.some((client) => {
     const keys = [...all].filter((key) => key.startsWith(client.prefix));
     return keys.length > 0 && client.sendIfIdle(["DEL", ...keys]);
@@ -237,7 +237,7 @@ function idleForLong(context: FaultContext): void {
   const { character } = network;
   runSteps(world.whole, calmDown(context));
   world.whole.run(context.swarm.electionTimeoutMs);
-  for (const client of audience.clients) if (chance(random, 50)) client.blockForLong();
+  for (const client of audience.clients) client.blockForLong();
   rush(context);
   world.whole.run(2 * context.swarm.electionTimeoutMs);
   audience.quietTargets.clear();

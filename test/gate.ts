@@ -27,7 +27,8 @@ const seeds = seedFlags({
   shards: 10,
   crossShard: 30,
   gateways: 30,
-  gatewayReads: 40,
+  gatewayReads: 20,
+  workers: 20,
   liveness: 12,
 });
 const simulatorStages = sized<readonly Stage[]>({

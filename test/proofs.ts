@@ -20,6 +20,7 @@ const seeds = seedFlags({
   corruption: 18,
   gateways: 2,
   gatewayReads: 1,
+  workers: 2,
   liveness: 1,
   memberLiveness: 10,
 });

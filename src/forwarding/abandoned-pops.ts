@@ -1,5 +1,5 @@
-// Pops that were forwarded for a client which has gone since, or has been told that their outcome is unknown. The leader may take an element for it before it hears of that. This node finds
-// the reply in its log, and has the element requeued.
+// Pops that were forwarded for a client which has gone since, or has been told that their outcome is unknown. The leader may take an
+// element for it before it hears of that. This node finds the reply in its log, and has the element requeued.
 
 import type { ReplyBuffer } from "../resp/reply-buffer.ts";
 import type { Request } from "../engine/requests/request.ts";

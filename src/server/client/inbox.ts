@@ -245,7 +245,8 @@ export class Inbox implements InboxPort, TrackingClient {
   /** As in Redis, the invalidations for a client's own write come before its next reply, although this node has yet to apply the write. */
   #invalidateOwnWrite({ command, args }: Request): void {
     const { cluster, commands } = this.#client.context;
-    // Changes on other shards are polled for, and nothing tells when they have all arrived. The reply to a command that has started does not wait.
+    // Changes on other shards are polled for, and nothing tells when they have all arrived.
+    // The reply to a later command that has started already does not wait for the catch-up.
     const isFollowed = this.#client.queue.length > 1 && !this.tracking!.isBroadcast;
     if (cluster.hasShards || isFollowed) this.tracking!.wrote(keysTouched(commands, command, args));
     this.#awaitOthers((done) => {

@@ -104,7 +104,8 @@ export class Checker {
     const hasShards = keyspaces.length > 1;
     for (const connection of connections) {
       checkMessages(connection, { ...this.#run, hasShards, published: this.#published });
-      if (connection.endedMs >= this.#run.endMs) checkInvalidations(connection, this.#specification);
+      if (connection.endedMs >= this.#run.endMs)
+        checkInvalidations(connection, this.#specification, this.#run.causes);
       checkOwnInvalidations(connection, this.#changedKeys);
       checkNotifications(connection, { ...this.#run, notified: this.#notified });
       checkRevocations(connection, { ...this.#run, published: this.#published });

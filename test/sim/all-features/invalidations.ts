@@ -1,6 +1,7 @@
 // A client with CLIENT TRACKING never keeps a stale reply: if a read would have another reply at the end, one of its keys was invalidated.
 
 import { goesThroughLog } from "../../../src/engine/command.ts";
+import { type Causes, isUnblocked } from "./deviations.ts";
 import {
   commandOf,
   type Connection,
@@ -18,10 +19,12 @@ const readsOfGroups = ["xinfo", "xpending"];
 export function checkInvalidations(
   { invalidations, operations }: Connection,
   specification: Specification,
+  causes: Causes,
 ): void {
   if (invalidations === null) return;
   for (const [place, read] of operations.entries()) {
-    if (!isCached(read) || specification.differenceTo(read.reply, read, []) === null) continue;
+    if (!isCached(read) || isUnblocked(read, causes)) continue;
+    if (specification.differenceTo(read.reply, read, []) === null) continue;
     const readKeys = keysIn(read.calls[0]);
     // A client stores the reply when it arrives, so an earlier invalidation does not help.
     const isInvalidated = invalidations.some(

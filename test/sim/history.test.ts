@@ -23,7 +23,7 @@ test("a history that fails says what failed, its last events, and how to run it 
   const result = runSeed(7, { workloads: [discontented], traceLinesMax: 20 });
   expect(result.failure).toStartWith("not what was promised");
   const text = describeSeed(result);
-  expect(text).toContain("bun run sim -- --seed 7");
+  expect(text).toContain("npm run sim -- --seed 7");
   expect(result.lines.length).toBe(20);
   for (const line of result.lines) expect(text).toContain(line);
   expect(runSeed(7, { workloads: [discontented] }).hash).toBe(result.hash);

@@ -56,21 +56,23 @@ export class SeedReport {
   progress(wallMs: number): string {
     const perMinute = Math.round((this.seeds * 60_000) / Math.max(1, wallMs));
     const hours = (this.#virtualMs / 3_600_000).toFixed(2);
-    return `${this.seeds} seeds, ${perMinute} a minute, ${hours} virtual hours, ${this.failures.length} failed`;
+    return `${this.seeds} seed${this.seeds === 1 ? "" : "s"}, ${perMinute} a minute, ${hours} virtual hours, ${this.failures.length} failed`;
   }
 
   summary(wallMs: number): string {
     const { made, delivered, installed } = this.#snapshots;
     const each = (total: number): string => (total / Math.max(1, this.seeds)).toFixed(1);
+    const recovery =
+      `after the faults, median / 99 of 100 / most: connected again ${spread(this.#connectedMs)} ms, ` +
+      `first write after that ${spread(this.#firstWriteMs)} ms`;
     return [
       this.progress(wallMs),
       `events ${this.#events}; operations ${this.#sent}, writes acknowledged ${this.#acknowledged} (${each(this.#acknowledged)} a seed, ` +
         `some in ${this.#progressing} seeds), of unknown outcome ${this.#unknown}; elections ${this.#elections} (${each(this.#elections)} a seed)`,
       `snapshots made ${made} (${each(made)} a seed), delivered ${delivered}, installed ${installed} (some in ${this.#installing} seeds)`,
       `histories too hard to judge ${this.#undecided}`,
-      `after the faults, median / 99 of 100 / most: connected again ${spread(this.#connectedMs)} ms, ` +
-        `first write after that ${spread(this.#firstWriteMs)} ms`,
-      "faults:",
+      ...(this.#connectedMs.length === 0 ? [] : [recovery]),
+      "faults and other events:",
       ...table(this.#faults),
       ...(this.#exits.size === 0 ? [] : ["processes ended because of their disks:", ...table(this.#exits)]),
     ].join("\n");
@@ -83,7 +85,7 @@ export function describeSeed({ seed, hash, failure, lines }: SeedResult, flags =
   return [
     `seed ${seed} (trace ${hash}) failed: ${failure}`,
     ...trace,
-    `again: bun run sim --${flags} --seed ${seed}`,
+    `again: npm run sim --${flags} --seed ${seed}`,
     "",
   ].join("\n");
 }

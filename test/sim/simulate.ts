@@ -1,36 +1,44 @@
-// The simulator's command line:
-//
-//   bun run sim -- --seeds 1000            runs seeds 1 to 1000
-//   bun run sim -- --seeds 1000 --from 5001
-//   bun run sim -- --minutes 10            as many as fit
-//   bun run sim -- --seed 123              one, with the last events of its history as text
-//   bun run sim -- --all-features --seed 123 --reduce    the same, with only the commands and faults that its failure needs
-//   bun run sim -- --kind cluster=60 --kind shards=30    so many seeds of several kinds (history-kinds.ts)
-//   bun run sim -- --mutants               plants known bugs, and tells which seed of up to --seeds finds each
-//   bun run sim -- --mutants --only count-learners
-//   bun run sim -- --mutants --kind cluster=60    does not check again that the seeds 1 to 60 of that kind pass without a bug
-//
-// `--all-features` runs histories with any features and faults together, whose replies are judged by one specification. `--gateways`,
-// `--gateway-reads`, `--workers`, `--shards`, `--cross-shard`, `--witnesses` and `--liveness` are its settings (all-features/settings.ts).
-// `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year. With `--witnesses` the cluster has
-// a witness. With `--liveness` it has spares, and must make progress under faults that are never repaired.
-// `--replacements` runs histories in which `voter-count` replaces machines that are destroyed or partitioned.
-// `--corruption` runs clusters of one or two nodes with corrupt values.
-// `--beyond` adds faults that are beyond what is promised (fault-kinds.ts). `--jobs` is the number of processes, by default one a core; `--lines` how much text of a failing history to print.
-// Exit status 1 when a seed failed, or when there were faults that never struck.
+// The simulator's command line.
 
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { agedCounters } from "./aged-cluster.ts";
+import { messageOf } from "../../src/base/message-of.ts";
 import { runAllFeaturesSeed } from "./all-features/history.ts";
 import { reduce } from "./all-features/reduce.ts";
 import { settings } from "./all-features/settings.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import type { SeedResult } from "./history.ts";
 import { type HistoryKind, historyKinds } from "./history-kinds.ts";
+import { mutants } from "./mutants/catalogue.ts";
 import { huntMutants, notePassing } from "./mutants/mutant-hunt.ts";
 import { runSeeds } from "./seed-pool.ts";
 import { describeSeed, SeedReport } from "./seed-report.ts";
+
+const usage = `Usage: npm run sim -- [history] [options]
+
+Histories (without a flag: one shard under faults that may take its majority away)
+  --all-features    any features and faults together, with all replies judged by one specification
+  --gateways, --gateway-reads, --workers, --shards, --cross-shard, --witnesses, --liveness
+                    the same, with those features in every seed
+  --machines        cloned, restored and wiped disks, and wrong clocks; also with --witnesses or --liveness
+  --replacements    voter-count replaces machines that are destroyed or partitioned
+  --corruption      one or two nodes with corrupt values
+  --kind NAME=N     N seeds of a history in history-kinds.ts; may be repeated
+
+Options
+  --seeds N         runs N seeds (1000), beginning with --from (1)
+  --minutes N       runs as many as fit
+  --seed N          runs one, and prints its last --lines events (150)
+  --reduce          with --seed: leaves out the commands, features and faults that the failure does not need
+  --beyond          adds faults that are beyond the guarantees (fault-kinds.ts)
+  --jobs N          the number of processes (one for each core)
+  --mutants         plants each known bug, and prints the first of --seeds that finds it;
+                    the seeds that --kind names are taken to pass without a bug
+  --only NAME       with --mutants: only this bug; may be repeated
+  --list            with --mutants: prints the names of the bugs
+
+The exit status is 1 if a seed fails, a bug is not found, or a kind of fault has never occurred.`;
 
 const usualSeeds = 1000;
 const usualLines = 150;
@@ -41,29 +49,43 @@ const seedsForAllKinds = 100;
 const tracesMax = 3;
 
 const kindFlags = [...new Set(Object.values(historyKinds).flatMap(({ flags }) => flags ?? []))];
-const { values } = parseArgs({
-  options: {
-    seeds: { type: "string" },
-    from: { type: "string" },
-    seed: { type: "string" },
-    minutes: { type: "string" },
-    jobs: { type: "string" },
-    lines: { type: "string" },
-    reduce: { type: "boolean", default: false },
-    beyond: { type: "boolean", default: false },
-    ...Object.fromEntries(kindFlags.map((flag) => [flag, { type: "boolean" } as const])),
-    kind: { type: "string", multiple: true },
-    mutants: { type: "boolean", default: false },
-    only: { type: "string", multiple: true },
-  },
-});
+const options = {
+  seeds: { type: "string" },
+  from: { type: "string" },
+  seed: { type: "string" },
+  minutes: { type: "string" },
+  jobs: { type: "string" },
+  lines: { type: "string" },
+  reduce: { type: "boolean", default: false },
+  beyond: { type: "boolean", default: false },
+  ...Object.fromEntries(kindFlags.map((flag) => [flag, { type: "boolean" } as const])),
+  kind: { type: "string", multiple: true },
+  mutants: { type: "boolean", default: false },
+  only: { type: "string", multiple: true },
+  list: { type: "boolean", default: false },
+  help: { type: "boolean", default: false },
+} as const;
+const values = parsedOptions();
+if (values.help) finishWith(usage);
+if (values.list) finishWith(mutants.map(({ name, summary }) => `${name}: ${summary}`).join("\n"));
 const linesMax = numberOf("lines", values.lines) ?? usualLines;
 const seed = numberOf("seed", values.seed);
 const jobs = numberOf("jobs", values.jobs) ?? availableParallelism();
 if (values.mutants) process.exit((await hunt()) === 0 ? 0 : 1);
 process.exit(seed === undefined ? await simulateMany() : await simulateOne(seed));
 
+function parsedOptions() {
+  try {
+    return parseArgs({ options }).values;
+  } catch (error) {
+    return refuse(`${messageOf(error)}\n\n${usage}`);
+  }
+}
+
 function hunt(): Promise<number> {
+  if (seed !== undefined) refuse("--mutants takes --seeds, and not --seed");
+  const unknown = values.only?.find((name) => !mutants.some((mutant) => mutant.name === name));
+  if (unknown !== undefined) refuse(`there is no planted bug named '${unknown}'; --list prints the names`);
   const seeds = numberOf("seeds", values.seeds) ?? usualSeeds;
   for (const { histories, count } of values.kind?.map(countedKindOf) ?? []) notePassing(histories, count);
   return huntMutants({ seeds, jobs, names: values.only ?? [], print: (line) => console.log(line) });
@@ -77,20 +99,23 @@ async function simulateOne(only: number): Promise<number> {
   const result = values.reduce ? await reduced(only) : await run(only, { traceLinesMax: linesMax, kinds });
   const report = new SeedReport();
   report.add(result);
-  if (result.failure === null) console.log(result.lines.join("\n"));
-  else console.log(describeSeed(result, flagsText(histories)));
+  console.log(result.lines.join("\n"));
   console.log(report.summary(performance.now() - started));
-  console.log(`seed ${only}: trace ${result.hash}, ${result.failure === null ? "passed" : "failed"}`);
+  const verdict = result.failure === null ? "passed" : `failed: ${result.failure}`;
+  console.log(`seed ${only}: trace ${result.hash}, ${verdict}`);
   return result.failure === null ? 0 : 1;
 }
 
 async function reduced(only: number): Promise<SeedResult> {
   const setting = flaggedKind();
   if (!(setting in settings)) refuse("--reduce needs --all-features, or one of its settings");
-  const { parts, partsAtFirst, result } = await reduce((some) =>
-    runAllFeaturesSeed(only, { setting, parts: some, traceLinesMax: linesMax }),
-  );
-  console.log([`${parts.length} of ${partsAtFirst} parts are left:`, ...parts].join("\n  "));
+  const { parts, partsAtFirst, result } = await reduce(async (some) => {
+    const tried = await runAllFeaturesSeed(only, { setting, parts: some, traceLinesMax: linesMax });
+    console.error(`a run with ${some.used.size} parts has ${tried.failure === null ? "passed" : "failed"}`);
+    return tried;
+  });
+  const heading = `${parts.length} of ${partsAtFirst} parts (clients, commands, features and faults) are left:`;
+  console.log([heading, ...parts].join("\n  "));
   return result;
 }
 
@@ -173,6 +198,11 @@ function countedKindOf(text: string): { histories: HistoryKind; count: number } 
 
 function flagsText(histories: HistoryKind): string {
   return (historyKinds[histories].flags ?? []).map((flag) => ` --${flag}`).join("");
+}
+
+function finishWith(text: string): never {
+  console.log(text);
+  process.exit(0);
 }
 
 function refuse(problem: string): never {

@@ -149,7 +149,8 @@ export const acceptedDeviations: readonly Row[] = [
   },
   {
     deviation: "error",
-    cause: "Two leaders, or the links to them, are lost during one read, which may be what has killed them.",
+    cause:
+      "Two leaders, or the links to them, are lost during one read. The read may have crashed them, so it is not sent again.",
     holds: ({ error, had }) => givenUpRead.test(error) && had("server"),
   },
   {
@@ -224,7 +225,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "message out of place",
     cause:
-      "The client is not connected to the leader of the only shard, so its messages and replies take different ways.",
+      "The client is not connected to the leader of the only shard, so its messages and replies take different paths.",
     holds: ({ connection, had }) => !had("leading", connection.target) || had("server"),
   },
   {

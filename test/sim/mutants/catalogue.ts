@@ -1,5 +1,5 @@
 // Bugs that the simulator has to find: the protections of Raft, of the disk and of the clients, taken out one at a time.
-// `bun run sim -- --mutants` plants each and says by which seed it was found; mutants.test.ts keeps the edits fitting.
+// `npm run sim -- --mutants` plants each and says by which seed it was found; mutants.test.ts keeps the edits fitting.
 
 import { archive } from "./archive.ts";
 import { betweenFeatures } from "./between-features.ts";

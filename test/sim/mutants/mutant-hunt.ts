@@ -38,8 +38,6 @@ export function notePassing(histories: string, count: number): void {
 /** Prints the table; resolves with the number of bugs that were not found. */
 export async function huntMutants({ seeds, jobs, names, print }: HuntOptions): Promise<number> {
   const hunted = mutants.filter(({ name }) => names.length === 0 || names.includes(name));
-  const unknown = names.find((name) => !hunted.some((mutant) => mutant.name === name));
-  if (unknown !== undefined) throw new Error(`there is no planted bug named ${unknown}`);
   const width = Math.max(...hunted.map(({ name }) => name.length));
   let missed = 0;
   if (hunted.length > 1) print(`${"mutant".padEnd(width)}  seed  run  seconds  noticed`);

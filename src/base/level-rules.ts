@@ -282,6 +282,8 @@ export const ruleLevels = {
   fixesPermissions: 20,
   /** The reads with which a cross-shard write finds out what to do cause no `keymiss` notification. */
   hidesProbes: 20,
+  /** No key of a fenced slot is evicted. */
+  sparesFencedKeys: 20,
   /** A follower's acknowledgements tell whether its values can move to a tier. */
   reportsTier: 20,
   /** The sender of a pop or a refused write that was answered without the log acknowledges the reply, and the client's later writes wait for that. */

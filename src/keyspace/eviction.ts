@@ -7,6 +7,7 @@
 
 import type { Random } from "../base/random.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
+import { isFenced } from "./fenced-keys.ts";
 import type { KeyEntry } from "./key-entry.ts";
 import { sizeOfKey } from "./key-memory.ts";
 import type { Keyspace } from "./keyspace.ts";
@@ -80,11 +81,8 @@ export function chooseVictims(keyspace: Keyspace, request: EvictionRequest): Vic
 }
 
 /** A uniform sample of the keys that the policy may evict; `sizes` has their count in each database. */
-function drawCandidates(
-  { databases, feeds, frequency }: Keyspace,
-  request: EvictionRequest,
-  sizes: readonly number[],
-): Candidate[] {
+function drawCandidates(keyspace: Keyspace, request: EvictionRequest, sizes: readonly number[]): Candidate[] {
+  const { databases, feeds, frequency } = keyspace;
   const isVolatile = request.policy.startsWith("volatile");
   const total = sizes.reduce((sum, size) => sum + size, 0);
   const candidates: Candidate[] = [];
@@ -93,7 +91,7 @@ function drawCandidates(
     let dbIndex = 0;
     while (place >= sizes[dbIndex]!) place -= sizes[dbIndex++]!;
     const entry = databases[dbIndex]!.listing.sample(request.random, isVolatile);
-    if (entry !== undefined && !feeds.isSpared(dbIndex, entry))
+    if (entry !== undefined && !feeds.isSpared(dbIndex, entry) && !isFenced(keyspace, dbIndex, entry.key))
       candidates.push({ dbIndex, entry, worth: worthOf(entry, request, frequency) });
   }
   return candidates;

@@ -7,6 +7,7 @@
 import { SeededRandom } from "../base/random.ts";
 import type { Database } from "./database.ts";
 import { isEarliestLocked } from "./expiry-pause.ts";
+import { isFenced } from "./fenced-keys.ts";
 import type { KeyEntry } from "./key-entry.ts";
 import type { Keyspace } from "./keyspace.ts";
 
@@ -39,11 +40,13 @@ export function evictDownTo(keyspace: Keyspace, targetBytes: number, spared: Rea
     const victim =
       keyspace.limits.evicts === "all" ? leastRecentlyWritten(keyspace, spared) : firstToExpire(keyspace);
     if (victim === null || keyspace.shard?.transactions.locks.has(victim.entry.key) === true) return;
+    if (isFenced(keyspace, victim.database.index, victim.entry.key)) return;
     victim.database.evict(victim.entry.key, Infinity);
   }
 }
 
-function leastRecentlyWritten({ databases, feeds }: Keyspace, spared: ReadonlySet<string>): Victim | null {
+function leastRecentlyWritten(keyspace: Keyspace, spared: ReadonlySet<string>): Victim | null {
+  const { databases, feeds } = keyspace;
   const total = databases.reduce((sum, { size }) => sum + size, 0);
   let best: Victim | null = null;
   let lastResort: Victim | null = null;
@@ -51,7 +54,7 @@ function leastRecentlyWritten({ databases, feeds }: Keyspace, spared: ReadonlySe
     let place = random.below(total);
     const database = databases.find(({ size }) => (place -= size) < 0)!;
     const entry = database.listing.sample(random, false)!;
-    if (feeds.isSpared(database.index, entry)) continue;
+    if (feeds.isSpared(database.index, entry) || isFenced(keyspace, database.index, entry.key)) continue;
     if (spared.has(entry.key)) lastResort = { database, entry };
     else {
       sampled++;

@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
+import { ruleLevels } from "../../src/base/level-rules.ts";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { foundCalls } from "../../src/engine/slots/named-keys.ts";
 import { Gathering } from "../../src/shard-entries/cross-shard/gathering.ts";
@@ -39,4 +40,16 @@ test("a locked name gives no access to the key of that name in a pinned database
     [0, 1].map((dbIndex) => ({ dbIndex, args: ["SET", "k", "v"] })),
   );
   expect(calls.map(gathering.refusalOf)).toEqual([null, { dbIndex: 1, key: "k", reason: "not-declared" }]);
+});
+
+test.each([
+  [ruleLevels.sparesFencedKeys, true],
+  [ruleLevels.sparesFencedKeys - 1, false],
+])("at feature level %d, a key of a fenced slot survives its eviction: %p", (level, survives) => {
+  const h = harnessAt(level, "SET moved 1");
+  h.keyspace.shard = Shard.first("home");
+  h.keyspace.shard.hear({ id: "target", asOf: 1, nodes: [], slots: [] });
+  runAll(h, `RAFT.MOVE begin id target ${keySlot("moved")}`, "RAFT.MOVE fence id");
+  runAll(h, `RAFT.EVICT ${h.keyspace.revision} moved`);
+  expect(h.keyspace.db(0).peekStored("moved") !== undefined).toBe(survives);
 });

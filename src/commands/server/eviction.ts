@@ -3,6 +3,7 @@
 
 import { sharedSettingsLevel } from "../../base/version.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
+import { isFenced } from "../../keyspace/fenced-keys.ts";
 
 /** `RAFT.EVICT revision key …`: keys that have changed after that revision of the keyspace, at which they were chosen, are spared. */
 export const evictCommand = dataCommand({
@@ -27,7 +28,7 @@ export const evictCommand = dataCommand({
       // The feed may have been created after the leader chose the key.
       const entry = feeds.all.length > 0 ? db.peek(key) : undefined;
       if (entry !== undefined && feeds.isSpared(db.index, entry)) continue;
-      if (locks?.has(key) !== true && db.evict(key, revision)) count++;
+      if (locks?.has(key) !== true && !isFenced(keyspace, db.index, key) && db.evict(key, revision)) count++;
     }
     reply.integer(count);
   },

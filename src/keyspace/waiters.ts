@@ -47,6 +47,8 @@ export interface Caller {
   readonly user: string;
   /** Only for a prepared part of a cross-shard transaction: `permissionsOfCaller` at its PREPARE. A later change of the user does not count. */
   readonly permissions?: string;
+  /** With `permissions`: the user's definition when the part began to run. They count only until the part itself changes that. */
+  readonly definition?: string;
   /** More memory than `maxmemory` was in use when the leader logged the command: none may need more. */
   readonly noMemory: boolean;
   /** With `noMemory`: the cause is not the memory, but a disk that is nearly full. From feature level 17 on. */

@@ -105,8 +105,15 @@ export function restrictedClient(
 ): User | null {
   const users = usersOf(keyspace.definitions, commands);
   const fixed = userId === "" ? undefined : caller?.permissions;
-  if (fixed === undefined) return restrictedUser(userId || defaultUserName, users);
+  const hasChanged =
+    caller?.definition !== undefined && caller.definition !== definitionOf({ keyspace }, userId);
+  if (fixed === undefined || hasChanged) return restrictedUser(userId || defaultUserName, users);
   return fixed === "" ? null : users.build(userNameOf(userId), fixed);
+}
+
+/** For `Caller.definition`. */
+export function definitionOf({ keyspace }: Pick<DataContext, "keyspace">, userId: string): string {
+  return keyspace.definitions.get("user", userNameOf(userId)) ?? "";
 }
 
 /** What the caller may do now, as a text that is equal on all shards that have the same user. It is empty if everything is allowed. */

@@ -5,6 +5,7 @@
 import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { DataContext } from "../../engine/context.ts";
+import { definitionOf } from "../../engine/permissions/users.ts";
 import { mayReachOtherKeys, type Obstacle, type PartScope } from "../../engine/slots/attempts.ts";
 import { foundCalls } from "../../engine/slots/footprint.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
@@ -59,7 +60,11 @@ export function scopeOf(context: DataContext, part: StoredPart, atMs: number, sa
   return {
     atMs,
     // A part records that the shard was short of space, but not of which kind.
-    caller: { ...part.caller, noDiskSpace: keyspace.rules.undoesOperations && room.lacksDisk },
+    caller: {
+      ...part.caller,
+      noDiskSpace: keyspace.rules.undoesOperations && room.lacksDisk,
+      definition: definitionOf(context, part.caller.user),
+    },
     refusalOf: null,
     isOneCommand: false,
     hasPatternKeys: hasPatternKeys(part, foundCalls(commands, part.calls)),

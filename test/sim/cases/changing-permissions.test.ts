@@ -37,3 +37,18 @@ test.each([
   }
   expect([...outcomes].toSorted()).toEqual(["false,false", "true,true"]);
 });
+
+test.each([
+  ["+incr", "-incr", "[(nil), (nil)]"],
+  ["-incr", "+incr", "[1, 1]"],
+])(
+  "a transaction that changes its own user from %s to %s runs its scripts with the change",
+  (from, to, values) => {
+    const world = new GatewayWorld({ shards: 2, settings: { standalone: "yes" } }).form();
+    world.migrate("b", 1);
+    const operator = world.talk(world.shards[0].leader, `ACL SETUSER app on >secret ~* +@all ${from}`);
+    const client = world.talk(world.shards[0].leader, "AUTH app secret");
+    client.ask("MULTI", `ACL SETUSER app ${to}`, increment("{a}"), increment("{b}"), "EXEC");
+    expect(operator.ask("MGET {a} {b}")).toEqual([values]);
+  },
+);

@@ -411,7 +411,8 @@ export class Router {
 
 /** It sends only a read and changes only its connection, so the read need not wait for the newest users. */
 function isWatch(command: RunnableCommand): command is LocalCommand {
-  return command.scope === "local" && command.controlsTransaction === true && command.forward !== undefined;
+  if (command.scope !== "local" || command === exec) return false;
+  return command.controlsTransaction === true && command.forward !== undefined;
 }
 
 /** Why a client that is here for messages may not send this; null when it may. */

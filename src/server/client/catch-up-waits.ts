@@ -8,6 +8,7 @@
 // Data commands that a follower permits need none of this: the leader checks those that are passed on, and reads that wait for a read
 // index are checked again when the users change.
 
+import { exec } from "../../commands/transactions/session.ts";
 import type { LocalCommand } from "../../engine/command.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
@@ -23,6 +24,13 @@ export interface CatchUp {
   /** Is called when it is done. */
   onDone: (() => void) | null;
 }
+
+interface LocalCall {
+  readonly command: LocalCommand;
+  readonly args: readonly string[];
+}
+
+const noCalls: readonly LocalCall[] = [];
 
 /** The clients of one node that wait for it to catch up. */
 export class CatchUpWaits {
@@ -43,17 +51,16 @@ export class CatchUpWaits {
   /** Whether a local command has to wait; the client is resumed when it may run. */
   holds(client: Client, command: LocalCommand, args: readonly string[]): boolean {
     if (command.selectedDatabase !== undefined && selectsAtOnce(client)) return false;
-    const isSubscribing = command.channels !== undefined;
-    if (command.changesSubscriptions === undefined || !(isSubscribing || client.inbox.subscriber.isActive))
+    const changes = subscriptionChangesOf(client, command, args);
+    if (changes.length === 0)
       return (
         command.changesSubscriptions !== true &&
         needsCatchUp(client.context, command, args) &&
         this.#hold(client)
       );
     if (this.#awaitsGap(client)) return true;
-    const names = command.changesSubscriptions === true ? args.slice(1) : [];
-    const isHeld = this.#hold(client, client.inbox.otherShardsOf(command.keySpecs.length > 0, names));
-    if (isHeld && !isSubscribing) this.#unsubscribing.add(client);
+    const isHeld = this.#hold(client, otherShardsOf(client, changes));
+    if (isHeld && changes.some((change) => !isSubscribing(change))) this.#unsubscribing.add(client);
     return isHeld;
   }
 
@@ -98,7 +105,7 @@ export class CatchUpWaits {
 
   /** With `shards` the client waits for messages, which a leader has; otherwise for the users. */
   #hold(client: Client, shards: OtherShards | null = null): boolean {
-    if (client === this.#released && covers(this.#releasedShards, shards)) {
+    if (client === this.#released && this.#hasWaitedFor(shards)) {
       if (!this.#isForAllInput) this.#released = null;
       return false;
     }
@@ -120,12 +127,44 @@ export class CatchUpWaits {
     if (isWaiting) this.#waiting.add(client);
     return isWaiting;
   }
+
+  /** Whether the wait that has just ended has included that of `#hold` for `wanted`. A leader that waits for messages does not catch up. */
+  #hasWaitedFor(wanted: OtherShards | null): boolean {
+    const awaited = this.#releasedShards;
+    if (wanted === null) return awaited === null || !this.#cluster.leading;
+    if (awaited === "all") return true;
+    return wanted !== "all" && wanted.values().every((shardId) => awaited?.has(shardId) === true);
+  }
 }
 
-/** Whether a wait for the messages of `awaited` has included those of `wanted`. Null stands for a wait for the users. */
-function covers(awaited: OtherShards | null, wanted: OtherShards | null): boolean {
-  if (awaited === "all" || wanted === null) return true;
-  return wanted !== "all" && wanted.values().every((shardId) => awaited?.has(shardId) === true);
+/** The calls that change the client's subscriptions if the command runs: the command itself, or those that EXEC runs. */
+function subscriptionChangesOf(
+  client: Client,
+  command: LocalCommand,
+  args: readonly string[],
+): readonly LocalCall[] {
+  if (command !== exec && command.changesSubscriptions === undefined) return noCalls;
+  const calls: readonly LocalCall[] =
+    command === exec ? client.transaction.localCommands() : [{ command, args }];
+  const { isActive } = client.inbox.subscriber;
+  return calls.filter(
+    (call) => call.command.changesSubscriptions !== undefined && (isActive || isSubscribing(call)),
+  );
+}
+
+function isSubscribing({ command }: LocalCall): boolean {
+  return command.channels !== undefined;
+}
+
+function otherShardsOf({ inbox }: Client, changes: readonly LocalCall[]): OtherShards {
+  const all = new Set<string>();
+  for (const { command, args } of changes) {
+    const names = command.changesSubscriptions === true ? args.slice(1) : [];
+    const shards = inbox.otherShardsOf(command.keySpecs.length > 0, names);
+    if (shards === "all") return shards;
+    for (const shardId of shards) all.add(shardId);
+  }
+  return all;
 }
 
 /** Whether this node has to catch up with the leader before it runs a local command. */

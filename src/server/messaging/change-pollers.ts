@@ -36,6 +36,8 @@ interface Reader {
   cursor: ChangeCursor;
   /** Of the node that has answered last. */
   address: string;
+  /** The arguments of the poll whose reply is awaited. */
+  openPoll: readonly string[] | null;
   /** In a row. */
   failureCount: number;
   /** On the monotonic clock. */
@@ -93,41 +95,63 @@ export class ChangePollers {
   }
 
   /**
-   * Calls `done` later, when the changes that the other shards have committed by now have been received, or at the latest after
-   * `election-timeout`. False, without a call, if no shard is polled.
+   * Calls `done` later, when the changes that the other shards have committed by now have been received, or all nodes of a shard have been
+   * tried. False, without a call, if no shard is polled.
    */
   afterCommitted(done: () => void): boolean {
-    if (!this.#some("hearing") && !this.#some("failing")) return false;
+    if (this.#readers.size === 0) return false;
     if (this.#catchingUp.push(done) === 1) this.#options.clock.endOfTurn(() => this.#catchUp());
     return true;
   }
 
   /** Each question takes a connection, so the callers share one round, and later ones wait for the next. */
   #catchUp(): void {
-    const { clock, cluster, config, kind } = this.#options;
+    const { clock } = this.#options;
     const callerCount = this.#catchingUp.length;
-    const open = new Set(this.#readers.values().filter(({ state }) => state !== "starting"));
-    const waitMs = config.get("election-timeout") / 2;
-    const end = (): void => {
-      timer.cancel();
-      for (const reader of open) reader.advanced = null;
-      open.clear();
+    let openCount = this.#readers.size + 1;
+    const ended = (): void => {
+      if (--openCount > 0) return;
       for (const done of this.#catchingUp.splice(0, callerCount)) clock.endOfTurn(done);
       if (this.#catchingUp.length > 0) clock.endOfTurn(() => this.#catchUp());
     };
-    const timer = clock.after(open.size === 0 ? 0 : waitMs, end);
-    for (const reader of open) {
-      // A first poll is answered with the position of a node that has caught up with its leader.
-      const args = changesArgs(reader.shardId, kind, firstCursor, null);
-      cluster.shards?.poll(reader.address, args, waitMs, (answer) => {
-        const due = batchOf(answer)?.cursor;
-        if (due === undefined || !open.has(reader)) return;
-        reader.advanced = (): void => {
-          if (hasReached(reader.cursor, due) && open.delete(reader) && open.size === 0) end();
-        };
-        reader.advanced();
-      });
-    }
+    for (const reader of this.#readers.values())
+      this.#catchUpWith(reader, this.#nodesOf(reader).length, ended);
+    ended();
+  }
+
+  /** Each of `nodeCount` nodes gets half of `election-timeout`. */
+  #catchUpWith(reader: Reader, nodeCount: number, ended: () => void): void {
+    const { clock, cluster, config, kind } = this.#options;
+    const { address, shardId } = reader;
+    const waitMs = config.get("election-timeout") / 2;
+    let due: ChangeCursor | undefined;
+    const advanced = (): void => {
+      if (reader.advanced !== advanced || due === undefined || !hasReached(reader.cursor, due)) return;
+      timer.cancel();
+      reader.advanced = null;
+      ended();
+    };
+    const timer = clock.after(waitMs, () => {
+      reader.advanced = null;
+      if (nodeCount <= 1 || this.#readers.get(shardId) !== reader) return ended();
+      // A node that has answered the question is only behind a slow line.
+      if (due === undefined && reader.address === address) this.#tryNextNode(reader);
+      this.#catchUpWith(reader, nodeCount - 1, ended);
+    });
+    reader.advanced = advanced;
+    // A first poll is answered with the position of a node that has caught up with its leader.
+    cluster.shards?.poll(address, changesArgs(shardId, kind, firstCursor, null), waitMs, (answer) => {
+      due = batchOf(answer)?.cursor;
+      advanced();
+    });
+  }
+
+  /** The open poll would time out only after seconds. A first poll is kept, because its node may just be slow. */
+  #tryNextNode(reader: Reader): void {
+    if (reader.state === "starting" || reader.openPoll === null) return;
+    const nodes = this.#nodesOf(reader);
+    const next = nodes[(nodes.findIndex(({ address }) => address === reader.address) + 1) % nodes.length];
+    this.#request(reader, next?.address);
   }
 
   stop(): void {
@@ -144,17 +168,20 @@ export class ChangePollers {
       failureCount: 0,
       startedMs: this.#options.clock.monotonicMs(),
       advanced: null,
+      openPoll: null,
     };
     this.#readers.set(shardId, reader);
     this.#options.clock.endOfTurn(() => this.#request(reader));
   }
 
-  #request(reader: Reader): void {
+  /** The reply to an earlier poll that is still open is ignored. */
+  #request(reader: Reader, chosen?: string): void {
     const { cluster, config, kind } = this.#options;
     const { shardId, cursor, failureCount } = reader;
     if (this.#readers.get(shardId) !== reader) return;
     const nodes = this.#nodesOf(reader);
-    const address = reader.state === "hearing" ? reader.address : nodes[failureCount % nodes.length]?.address;
+    const address =
+      chosen ?? (reader.state === "hearing" ? reader.address : nodes[failureCount % nodes.length]?.address);
     if (address === undefined || cluster.shards === null) return this.#answered(reader, null);
     reader.address = address;
     // A first poll is answered at once, and clients wait for it. If it takes long all the same, the link or the shard may be slow.
@@ -165,8 +192,10 @@ export class ChangePollers {
         : pollWaitMs + 2 * electionMs;
     const isMarked = kind === "keys" && rulesAt(cluster.shards.levelOf(shardId)).marksChanges;
     const args = changesArgs(shardId, kind, cursor, isMarked ? cluster.nodeId : null);
+    reader.openPoll = args;
     cluster.shards.poll(address, args, timeoutMs, (answer) => {
-      if (this.#readers.get(shardId) === reader) this.#answered(reader, answer, isMarked);
+      if (this.#readers.get(shardId) === reader && reader.openPoll === args)
+        this.#answered(reader, answer, isMarked);
     });
   }
 
@@ -182,6 +211,7 @@ export class ChangePollers {
   #answered(reader: Reader, answer: ReplyValue | null, isMarked = false): void {
     const { clock, heard, incomplete, kind, missed, patienceMs } = this.#options;
     const batch = batchOf(answer);
+    reader.openPoll = null;
     if (batch !== null) {
       const hasGap = !batch.isComplete && reader.state !== "starting";
       if (hasGap) missed();

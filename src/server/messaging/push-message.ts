@@ -15,7 +15,7 @@ export interface MessageTarget {
 }
 
 export class PushMessage {
-  /** It must not be late, but may come early. */
+  /** An invalidation may pass the messages that wait for a reply. */
   readonly isInvalidation: boolean;
   readonly #write: (reply: Reply) => void;
   #forTwo: Uint8Array | null = null;

@@ -155,3 +155,32 @@ test.each(["leader", "gateway"])("other subscribers on a %s do not wait for a si
   whole.run(50);
   expect(received).toEqual(["OK", "closed"]);
 });
+
+test("changes of subscriptions in a transaction wait for the earlier messages too", () => {
+  const { world, whole, leader, hostOf } = worldOf(1);
+  const follower = hostOf("follower");
+  const { received, send } = subscriberOf(whole, follower, "old");
+  delay(whole, [leader], follower, 40);
+  world.talk(leader, "PUBLISH old last", "PUBLISH new early");
+  send("MULTI", "UNSUBSCRIBE old", "SUBSCRIBE new", "EXEC");
+  whole.run(500);
+  expect(received.filter((text) => text.startsWith("[message"))).toEqual(["[message, old, last]"]);
+});
+
+test.each([0, 1, 2])(
+  "node %d of another shard may hang while subscriptions to its notifications change",
+  (at) => {
+    const { world, whole, leader } = worldOf(2);
+    const [leaving, coming] = [subscriberOf(whole, leader, channel), subscriberOf(whole, leader)];
+    const { machines } = world.shards[1];
+    if (machines[at] === world.shards[1].leader) world.talk(machines[at], "RAFT.TRANSFER_LEADER");
+    whole.run(500);
+    machines[at].process.standStill(10_000);
+    world.talk(world.shards[1].leader, "SET {b}k 1");
+    leaving.send(`UNSUBSCRIBE ${channel}`);
+    coming.send(`SUBSCRIBE ${channel}`);
+    whole.run(8000);
+    expect(leaving.received).toEqual([`[message, ${channel}, set]`, `[unsubscribe, ${channel}, 0]`]);
+    expect(coming.received).toEqual([`[subscribe, ${channel}, 1]`]);
+  },
+);

@@ -33,8 +33,8 @@ export const betweenFeatures: readonly Mutant[] = [
   ),
   ofWorkers("unsubscribe-passes-message", "UNSUBSCRIBE on a follower does not wait for earlier messages", {
     file: "server/client/catch-up-waits.ts",
-    find: "!(isSubscribing || client.inbox.subscriber.isActive)",
-    replace: "!isSubscribing",
+    find: "(isActive || isSubscribing(call))",
+    replace: "isSubscribing(call)",
   }),
   ofWorkers(
     "seen-time-fails-exec",

@@ -229,7 +229,7 @@ export class Sharding {
     const [owner = "", ...others] = new Set(slots.map((slot) => shard.table.ownerOf(slot)));
     // An element that was moved to a list of another shard stays there.
     if (others.length > 0) return true;
-    this.#forwarded.ask({ shardId: owner, args, dbIndex }, done);
+    this.#forwarded.ask({ shardId: owner, args, dbIndex, needsOutcome: true }, done);
     return true;
   }
 

@@ -30,6 +30,8 @@ export interface ShardCall {
   readonly author?: Author | null;
   /** It may be executed twice, so it is also sent again when its outcome is unknown. */
   readonly isRepeatable?: boolean;
+  /** As in `Requester`. */
+  readonly needsOutcome?: boolean | undefined;
   /** As `Caller.replyBytesMax`. */
   readonly replyBytesMax?: number | undefined;
   /** The client's command, whose report gets the messages that this call publishes. */
@@ -93,6 +95,7 @@ export class ForwardedCalls {
     client.userId = call.user ?? "";
     client.noTouch = call.noTouch ?? false;
     client.author = call.author ?? null;
+    client.needsOutcome = call.needsOutcome ?? false;
     client.reply.protocol = call.protocol ?? 2;
     client.replied = (encoded, request, isFromHere) => {
       if (encoded === null) return this.#replied(open, null, unsent);

@@ -21,6 +21,7 @@ export class GoneClient implements Requester {
   readonly userId: string;
   readonly noTouch = true;
   readonly isClosed = true;
+  readonly needsOutcome = true;
   readonly open = new OpenRequests();
   readonly #origin: Origin;
   readonly #unheard: Pick<UnheardAnswers, "add">;

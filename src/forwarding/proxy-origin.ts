@@ -55,7 +55,7 @@ export interface ProxyOriginOptions {
   readonly hasLog?: boolean;
   /** Whether the outcomes of the writes that went to `leader` cannot be learned now, for lack of a leader that this process hears. */
   readonly lacksLeader?: (leader: NodeId) => boolean;
-  /** Such writes do not time out meanwhile. Pops whose clients no longer wait never do. */
+  /** If true, no such write times out meanwhile. Otherwise that holds only with `Requester.needsOutcome`. */
   readonly isPatient?: () => boolean;
   /** When that leader was last busy, or a large entry of its log last advanced on its way to this node. Commands wait behind both. */
   readonly leaderProgressMs?: (leader: NodeId) => number;
@@ -322,7 +322,7 @@ export class ProxyOrigin {
         this.responses.large.check(client, responseMs);
         client.followOutput();
       } else if (
-        (this.#options.isPatient?.() === true || client.requester instanceof GoneClient) &&
+        (this.#options.isPatient?.() === true || client.requester.needsOutcome === true) &&
         this.#options.lacksLeader?.(client.leader) === true &&
         this.outcomes.hasOpenWrite(client)
       ) {

@@ -319,12 +319,11 @@ class ProxiedClient implements Requester, Recipient {
 
   /** The other replicas keep the reply when they run the write from the log. Null while it has none. */
   #keep({ origin }: Request, reply: ByteRange | null): void {
-    if (origin === null || !isOfOtherShard(origin.node)) return;
-    const isOpen = reply === null || isUnknownOutcome(reply);
-    // The gateway then asks all replicas.
-    if (isOpen && reply !== null && this.#session.gateway !== undefined)
-      this.#session.sender.breakLink("the outcome of a write is not known here");
-    this.#options.keep(origin, isOpen ? null : reply);
+    if (origin === null) return;
+    const isUnknown = reply !== null && isUnknownOutcome(reply);
+    // The sender then looks for the outcome in its log, or asks all replicas.
+    if (isUnknown) this.#session.sender.breakLink("the outcome of a write is not known here");
+    if (isOfOtherShard(origin.node)) this.#options.keep(origin, isUnknown ? null : reply);
   }
 
   #takesQuestion(item: ProxyRequest): boolean {

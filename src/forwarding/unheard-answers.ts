@@ -71,6 +71,7 @@ export class UnheardAnswers {
     });
     const { args, dbIndex } = requeued;
     call.userId = requeued.user;
+    call.needsOutcome = true;
     if (submit(new Request(call, requeueCommand, args, dbIndex, true))) return;
     forget(call);
     this.#waiting.push(requeued);

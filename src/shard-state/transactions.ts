@@ -6,6 +6,7 @@
 
 import { type Footprint, LockSet } from "./lock-set.ts";
 import type { ShardId } from "./slot-table.ts";
+import { RecentReplies } from "./recent-replies.ts";
 
 // The id of a cross-shard transaction begins with the time at which it began, in milliseconds since 1970:
 //
@@ -50,6 +51,7 @@ export function isReservation(id: string): boolean {
 export const transactionAgeMsMax = 10_000;
 const prunedAtOnceMax = 1000;
 const keptRepliesBytesMax = 16 * 1024 * 1024;
+const keptPopBytesMax = 4 * 1024 * 1024;
 
 export interface PreparedPart extends Footprint {
   readonly home: ShardId;
@@ -95,9 +97,10 @@ export class Transactions {
   waitingCount = 0;
   /** Rises whenever locks are taken, released, or found abandoned. Not replicated. */
   revision = 0;
-  /** The replies of ended parts, for a coordinator that asks again. Not replicated. */
-  readonly #replies = new Map<string, readonly string[]>();
-  #repliesBytes = 0;
+  /** Those of the ids in `ended`. */
+  readonly #replies = new RecentReplies(keptRepliesBytesMax);
+  /** Those of blocking pops are kept longer, because their elements are nowhere else. */
+  readonly #popReplies = new RecentReplies(keptPopBytesMax);
 
   /** Whether a transaction is prepared or unfinished, so that another shard may still need this shard. */
   get isOpen(): boolean {
@@ -197,31 +200,17 @@ export class Transactions {
       if (startMsOf(id) >= clockMs - transactionAgeMsMax) return;
       if (this.prepared.has(id)) continue;
       this.ended.delete(id);
-      this.#dropReplies(id);
+      this.#replies.delete(id);
     }
   }
 
+  /** Of a part that has committed; undefined if this replica does not have them. */
   repliesOf(id: string): readonly string[] | undefined {
-    return this.#replies.get(id);
+    return this.#replies.get(id) ?? this.#popReplies.get(id);
   }
 
-  keepReplies(id: string, replies: readonly string[]): void {
-    // They would displace the replies of all other parts, and then be dropped too.
-    if (bytesOf(replies) > keptRepliesBytesMax) return;
-    this.#replies.set(id, replies);
-    this.#repliesBytes += bytesOf(replies);
-    for (const oldest of this.#replies.keys()) {
-      if (this.#repliesBytes <= keptRepliesBytesMax) return;
-      this.#dropReplies(oldest);
-    }
+  keepReplies(id: string, replies: readonly string[], isBlockingPop: boolean = false): void {
+    this.#replies.add(id, replies);
+    if (isBlockingPop) this.#popReplies.add(id, replies);
   }
-
-  #dropReplies(id: string): void {
-    this.#repliesBytes -= bytesOf(this.#replies.get(id) ?? []);
-    this.#replies.delete(id);
-  }
-}
-
-function bytesOf(texts: readonly string[]): number {
-  return texts.reduce((sum, { length }) => sum + length, 0);
 }

@@ -61,6 +61,14 @@ const keptBodyBytesMax = 1024 * 1024;
 
 const never = (): boolean => false;
 
+/** Follows the commands of an entry that runs from its body. */
+export interface BodyListener {
+  /** Where the reply of the next command goes, unless another node has forwarded that. */
+  readonly reply: Reply;
+  /** The command has run, with the result of `StateMachine.run`. */
+  hasRun(waiterId: number): void;
+}
+
 export class StateMachine {
   #begunIndex: LogIndex = 0;
   /** Of that entry. The keyspace's clock may be ahead of it, by that of another shard whose keys have come. */
@@ -242,15 +250,14 @@ export class StateMachine {
   }
 
   /**
-   * Runs the commands of the entry begun last, from its body; nobody here waits for the replies. Begins with the one at offset
-   * `from`, and pauses when `isLate` says so after a command. Returns where to go on: at the body's length when all have run.
-   * `blocked` is called for each command that blocks.
+   * Runs the commands of the entry begun last, from its body. Begins with the one at offset `from`, and pauses when `isLate` says so
+   * after a command. Returns where to go on: at the body's length when all have run.
    */
   runBody(
     body: Uint8Array,
     from = bodyStartOf(body),
     isLate: () => boolean = never,
-    blocked: ((waiterId: number, call: Call) => void) | null = null,
+    listener: BodyListener | null = null,
   ): number {
     const calls = this.#calls;
     let at = from;
@@ -261,9 +268,8 @@ export class StateMachine {
         (calls[count] ??= new CallInEntry()).read(body, next, this.#commands);
       prefetch(this.#keyspace, calls, 0, count);
       for (let index = 0; index < count && (index === 0 || !isLate()); index++) {
-        const waiterId = this.#runLogged(calls[index]!);
-        if (blocked !== null && this.#keyspace.waiters.get(waiterId) !== undefined)
-          blocked(waiterId, calls[index]!);
+        const waiterId = this.#runLogged(calls[index]!, listener?.reply ?? noReply);
+        listener?.hasRun(waiterId);
         at = calls[index]!.item.end;
       }
     } while (at < body.length && !isLate());
@@ -410,7 +416,7 @@ export class StateMachine {
   }
 
   /** As `run`. */
-  #runLogged(call: CallInEntry): number {
+  #runLogged(call: CallInEntry, reply: Reply): number {
     const { hasOrigin, originNode, requestId } = call.item;
     const { kept, passed } = this;
     let waiterId: number;
@@ -420,7 +426,7 @@ export class StateMachine {
     } else if (hasOrigin && passed !== null && originNode === passed.node) {
       waiterId = this.run(call, passed.replyTo(requestId));
       passed.hasRun(requestId, waiterId);
-    } else waiterId = this.run(call, noReply);
+    } else waiterId = this.run(call, reply);
     return waiterId;
   }
 }

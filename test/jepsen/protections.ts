@@ -53,7 +53,7 @@ export const protections: readonly Protection[] = [
     edits: [
       {
         file: "node/replica/applier.ts",
-        find: ' else if (entry.kind === "command" || stateMachine.isResetting)\n      runner.runBody(index, untilMs, proposer.takeGivenUp(index, entry.term));\n',
+        find: ' else if (entry.kind === "command" || stateMachine.isResetting)\n      runner.runBody(index, untilMs, proposer.givenUp.take(index));\n',
         replace: "\n",
       },
     ],

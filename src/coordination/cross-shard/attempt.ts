@@ -23,6 +23,8 @@ export interface Attempt {
   readonly abortAtMs?: number;
   /** The keys on which it gives way to reservations. */
   readonly taken?: LockSet;
+  /** Lets the node's other transactions on the same keys begin, although this one has not ended. */
+  readonly leaveQueue?: () => void;
   /** For a pipeline with scripts. Once all shards are locked, it finds what each is to run, or why nothing can be committed. */
   readonly tryParts?: (
     id: string,

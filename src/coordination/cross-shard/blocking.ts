@@ -155,7 +155,8 @@ function* popFirst(
 
 /** Runs the command once. `key` is one of its keys. */
 function* take(session: Session, call: FoundCall, key: NamedKey, places: BlockedPlaces): Task<string> {
-  return onlyReplyIn(yield* runTransaction(session, { watched: places.guardFor(key), calls: [call] }));
+  const taking = { ...session, needsOutcome: call.command.requeue !== undefined };
+  return onlyReplyIn(yield* runTransaction(taking, { watched: places.guardFor(key), calls: [call] }));
 }
 
 function* streamTaker(session: Session, call: FoundCall): Task<Taker | string | null> {

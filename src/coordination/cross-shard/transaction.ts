@@ -107,7 +107,7 @@ class TransactionRun {
     this.#isWrite = transaction.calls.some(({ command }) => goesThroughLog(command));
     this.#isBatch = transaction.callCounts !== undefined;
     this.#untilMs = timeoutAtOf(session);
-    this.#mayJoinBatch = hasRounds && this.#isWrite;
+    this.#mayJoinBatch = hasRounds && this.#isWrite && session.needsOutcome !== true;
   }
 
   /** Returns the outcome of EXEC: `unsent` if a shard was unavailable, or the node is closing. */
@@ -172,6 +172,7 @@ class TransactionRun {
       checked: this.#checked,
       untilMs: this.#untilMs + this.#findings.waitedMs,
       taken: this.#takenKeys(),
+      leaveQueue: () => this.#release(),
     };
     const layout = session.layout();
     const pinned = undeclaredKeys === undefined ? pinnedDatabaseOf(transaction, layout.pins) : null;
@@ -237,6 +238,7 @@ class TransactionRun {
       untilMs,
       protocol: session.requester.reply.protocol,
       replyBytesMax: session.replyBytesMax,
+      needsOutcome: session.needsOutcome,
     });
     if (outcome.kind === "done") yield* awaitEvictions(session, this.#checked, [{ shardId }]);
     if (outcome.kind === "done" || outcome.kind === "unknown") return outcome;

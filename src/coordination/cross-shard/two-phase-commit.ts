@@ -2,7 +2,6 @@
 // participants ask the home (resolver.ts).
 
 import { assert } from "../../base/assert.ts";
-import type { Timer } from "../../base/clock.ts";
 import { literalPrefixOf } from "../../base/glob.ts";
 import { randomHex } from "../../base/random.ts";
 import { callback, startTask, type Task } from "../../base/task.ts";
@@ -45,7 +44,6 @@ import {
 import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
-import { askEach } from "../shard-calls.ts";
 import {
   afterRefusal,
   type Attempt,
@@ -59,9 +57,13 @@ import { awaitEvictions, type WrittenShard } from "./eviction-waits.ts";
 import { growthLimitsOf } from "../../shard-entries/cross-shard/growth-limits.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { homeForPop, homeReplyLimitOf, refusalOfReply, travelBytesMaxOf } from "./held-replies.ts";
+import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
 import { idDigits, type Rounds } from "./rounds.ts";
-import { abortOn, ask, askAll, callsOf, decoded, rulesOfAllShards, type Session } from "./session.ts";
+import { abortOn, ask, askAll, callsOf, decoded, rulesOfAllShards } from "./session.ts";
 import { withKindOfShortage } from "./shortages.ts";
+
+/** For so long a pop asks for the outcome of its COMMIT. The home may have been lost for good. */
+const popWaitMsMax = 3_600_000;
 
 /** What the attempts of one transaction have found out for the next. */
 export class Findings {
@@ -389,8 +391,7 @@ export class TwoPhaseCommit {
     });
     this.#renewal.commit(plan.home, args);
     this.#mayBeCommitted = true;
-    const answer = yield* ask(session, { shardId: plan.home, args, isRepeatable: true, replyBytesMax });
-    this.#renewal.stop();
+    const answer = yield* this.#askHome({ shardId: plan.home, args, isRepeatable: true, replyBytesMax });
     const decided = decoded(answer, readOutcome);
     const isRefused = decided === null && !isTransient(answer);
     if (answer.kind === "unsent" || isRefused || decided?.needs != null || decided?.outcome === "aborted")
@@ -413,6 +414,17 @@ export class TwoPhaseCommit {
       yield* awaitEvictions(session, this.attempt.checked, this.#writtenShards(known === null));
     if (steps.some(({ shardId }) => !byShard.has(shardId))) return outcomeOfError(crossShardErrors.replyLost);
     return outcomeOf(verdict.merge(repliesOf(steps, byShard)));
+  }
+
+  /** If the outcome stays unknown, the other shards find it by themselves. Only a pop goes on asking, because its reply has the element. */
+  *#askHome(commit: ShardCall): Task<CallOutcome> {
+    const { leaveQueue, session } = this.attempt;
+    const answer = yield* ask(session, commit);
+    this.#renewal.stop();
+    if (answer.kind !== "unknown" || session.needsOutcome !== true) return answer;
+    leaveQueue?.();
+    const later = yield* ask(session, { ...commit, untilMs: session.clock.monotonicMs() + popWaitMsMax });
+    return decoded(later, readOutcome) === null ? answer : later;
   }
 
   #assertPrepared(): void {
@@ -562,36 +574,4 @@ function knownReplies(
     [home, replies],
     ...byShard.map(([id, own]) => [id, own.map(({ knownReply }) => knownReply!)] as const),
   ]);
-}
-
-// Sends the PREPAREs of a transaction to all its shards at once. That saves a commit's latency for each shard after the first, but takes
-// locks in any order and so can deadlock. A transaction that has some locks and waits too long for the rest therefore gives up, and its
-// node locks shards one after another for a while.
-
-/** The other shards get this long after the first reply, plus twice the time that the first reply took. */
-const graceMs = 10;
-const orderedForMs = 10_000;
-
-/** False for a while after a transaction of this node has given up. */
-function mayPrepareInParallel({ clock, locking }: Session): boolean {
-  return clock.monotonicMs() >= locking.orderedUntilMs;
-}
-
-/** The outcomes in the order of the calls; null if the transaction has to be aborted on all shards. */
-function prepareInParallel(session: Session, all: readonly ShardCall[]): Task<readonly CallOutcome[] | null> {
-  const { clock, locking } = session;
-  const startMs = clock.monotonicMs();
-  return callback((done) => {
-    let timer: Timer | null = null;
-    const giveUp = (): void => {
-      cancel();
-      locking.orderedUntilMs = clock.monotonicMs() + orderedForMs;
-      done(null);
-    };
-    const cancel = askEach(callsOf(session), all, (outcomes, isLast) => {
-      if (!isLast) return void (timer ??= clock.after(graceMs + 2 * (clock.monotonicMs() - startMs), giveUp));
-      timer?.cancel();
-      done(outcomes);
-    });
-  });
 }

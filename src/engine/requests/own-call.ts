@@ -19,6 +19,7 @@ export class OwnCall implements Requester {
   noTouch = true;
   author: Author | null = null;
   isClosed = false;
+  needsOutcome = false;
   readonly open = new OpenRequests();
   replied: Replied;
 

@@ -49,6 +49,8 @@ export interface Requester {
   readonly needsLoggedPops?: boolean;
   /** It has left so many replies unread that no more should be sent. */
   readonly isOutputFull?: boolean;
+  /** An element would be lost if the outcome of its write stayed unknown, so the write does not time out while no leader can be heard. */
+  readonly needsOutcome?: boolean;
   /** Nobody reads the answers any more. */
   readonly isClosed: boolean;
   /**

@@ -59,7 +59,8 @@ function stateAndRequests({ changed, clock, logger, member, noticeMembers }: Par
     forwardedOutcomes: member.proxyOrigin.outcomes,
     blocked: {
       tick() {
-        if (raft.canServe) for (const requester of blocked.takeGone()) replica.forget(requester);
+        if (raft.canServe)
+          for (const drop of blocked.takeDrops(replica.stateMachine)) replica.submitWrite(drop);
       },
       restored: () => blocked.restored(replica.stateMachine),
     },

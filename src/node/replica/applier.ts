@@ -130,7 +130,7 @@ export class Applier {
       if (entry.kind === "command") stateMachine.beginCommands(log.body(index));
       runner.runRequests(requests, untilMs);
     } else if (entry.kind === "command" || stateMachine.isResetting)
-      runner.runBody(index, untilMs, proposer.takeGivenUp(index, entry.term));
+      runner.runBody(index, untilMs, proposer.givenUp.take(index));
     return true;
   }
 }

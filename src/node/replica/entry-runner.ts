@@ -3,8 +3,7 @@
 // included. What is read meanwhile is the state after some command of the log, as it is between two entries.
 
 import { assert } from "../../base/assert.ts";
-import type { Call } from "../../engine/call.ts";
-import type { GivenUp } from "./proposer.ts";
+import type { GivenUpEntry } from "./given-up-entries.ts";
 import type { Clock } from "../../base/clock.ts";
 import { returnedId } from "../../engine/call.ts";
 import { lookAheadMax } from "../../keyspace/table/key-table.ts";
@@ -17,6 +16,7 @@ import type { Request, Requester } from "../../engine/requests/request.ts";
 import { prefetch } from "../../state-machine/key-prefetch.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 import { endAnswered, handBack } from "../../engine/requests/open-requests.ts";
+import { answerUnknown } from "../requests/refusals.ts";
 import type { WriteTrace } from "../requests/write-trace.ts";
 
 export interface EntryRunnerOptions {
@@ -39,7 +39,7 @@ export class EntryRunner {
   #at = 0;
   #index: LogIndex = 0;
   #untilMs = 0;
-  #givenUp: GivenUp | null = null;
+  #givenUp: GivenUpEntry | null = null;
 
   constructor(options: EntryRunnerOptions) {
     this.#options = options;
@@ -55,8 +55,8 @@ export class EntryRunner {
     return this.goOn(untilMs);
   }
 
-  /** As `runRequests`, for the entry at `index`, whose commands nobody here waits for. `givenUp` is as in `Proposer`. */
-  runBody(index: LogIndex, untilMs: number, givenUp: GivenUp | null): boolean {
+  /** As `runRequests`, for the entry at `index`, which this node has not proposed, or has given up. */
+  runBody(index: LogIndex, untilMs: number, givenUp: GivenUpEntry | null): boolean {
     assert(this.#requests === null, "the requests of the previous entry to have run");
     this.#givenUp = givenUp;
     this.#index = index;
@@ -82,6 +82,7 @@ export class EntryRunner {
   abandon(hasFailed: boolean = false): Request[] {
     const rest = this.#requests?.slice(this.#at - Number(hasFailed)) ?? [];
     this.#requests = null;
+    answerUnknown({ requests: this.#givenUp?.takeRest() ?? [], refusal: null });
     return rest;
   }
 
@@ -89,20 +90,9 @@ export class EntryRunner {
     const { log, stateMachine } = this.#options;
     if (stateMachine.isResetting) return stateMachine.continueReset(this.#isLate);
     const body = log.body(this.#index);
-    this.#at = stateMachine.runBody(
-      body,
-      this.#at,
-      this.#isLate,
-      this.#givenUp === null ? null : this.#disown,
-    );
+    this.#at = stateMachine.runBody(body, this.#at, this.#isLate, this.#givenUp);
     return this.#at === body.length;
   }
-
-  readonly #disown = (waiterId: number, { command, dbIndex, origin }: Call): void => {
-    if (origin != null && this.#givenUp === "own clients") return;
-    const { blocked, stateMachine } = this.#options;
-    blocked.disown(waiterId, { command, dbIndex, args: stateMachine.argsOfWaiter(waiterId) });
-  };
 
   readonly #isLate = (): boolean => this.#options.clock.monotonicMs() >= this.#untilMs;
 

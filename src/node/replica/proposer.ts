@@ -6,6 +6,7 @@ import type { Config } from "../../config/config.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex, Term } from "../../raft/types.ts";
 import { allowanceBytes } from "../../state-machine/allowance-codec.ts";
+import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { GroupCommit } from "../requests/group-commit.ts";
 import type { Batch, Intake } from "../requests/intake.ts";
 import { Proposal, type ProposalQueue } from "../requests/proposal-queue.ts";
@@ -13,6 +14,7 @@ import { answerUnknown, answerWithError } from "../requests/refusals.ts";
 import { handBack } from "../../engine/requests/open-requests.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import type { Fullness } from "./fullness.ts";
+import { GivenUpEntries } from "./given-up-entries.ts";
 import type { LogTime } from "./log-time.ts";
 import type { Reads } from "./reads.ts";
 import type { ReplicaEvents, ReplicaOptions, SpaceGate } from "./replica-options.ts";
@@ -23,6 +25,7 @@ export interface ProposerOptions {
   readonly clock: Clock;
   readonly raft: Raft;
   readonly stateMachine: StateMachine;
+  readonly blocked: BlockedRequests;
   readonly intake: Intake;
   readonly proposals: ProposalQueue;
   readonly groupCommit: GroupCommit;
@@ -45,14 +48,10 @@ export interface ProposerOptions {
 /** To write and send a batch of such a size keeps a leader busy for a good part of an election timeout. */
 const largeBatchBytes = 16 * 1024 * 1024;
 
-/** Who waits no more for an entry's commands. After a leader is deposed, other nodes look for the outcomes of theirs in the log. */
-export type GivenUp = "all clients" | "own clients";
-
 export class Proposer {
+  readonly givenUp: GivenUpEntries;
   readonly #options: ProposerOptions;
   readonly #proposals: ProposalQueue;
-  /** By index: the entries whose requesters were told that the outcome is unknown. */
-  readonly #givenUp = new Map<LogIndex, { readonly term: Term; readonly by: GivenUp }>();
   /** Since when the proposals cannot commit, because this node was deposed or logs are full, and the commit index at that time. */
   #stalledSinceMs = 0;
   #stalledAtIndex: LogIndex = 0;
@@ -62,6 +61,7 @@ export class Proposer {
   constructor(options: ProposerOptions) {
     this.#options = options;
     this.#proposals = options.proposals;
+    this.givenUp = new GivenUpEntries(options.blocked);
   }
 
   /** Entries proposed here that have not been applied, with clients that wait for them. */
@@ -120,22 +120,19 @@ export class Proposer {
    * for it; null when it was not proposed here.
    */
   takeRequestsOf(index: LogIndex, term: Term): readonly Request[] | null {
+    this.givenUp.dropOverwritten(index, term);
     // Once one proposal is lost, so are all later ones of its term. They end together, which keeps each requester's order.
     let lostTerm: Term = 0;
     let lost: Proposal | null;
     while ((lost = this.#proposals.takeOverwritten(index, term, lostTerm)) !== null) {
       lostTerm = Math.max(lostTerm, lost.term);
-      if (lostTerm > 0 && this.#options.config.get("standalone")) lost.requests.forEach(handBack);
-      else answerUnknown(lost);
+      const isRepeated = lostTerm > 0 && this.#options.config.get("standalone");
+      for (const request of lost.requests)
+        if (isRepeated || (lost.refusal === null && request.requester.needsOutcome === true))
+          handBack(request);
+        else answerUnknown({ requests: [request], refusal: lost.refusal });
     }
     return this.#proposals.takeApplied(index, term)?.requests ?? null;
-  }
-
-  /** Null unless `giveUpStalled` has answered the requests of the entry that is about to be applied. Says so only once. */
-  takeGivenUp(index: LogIndex, term: Term): GivenUp | null {
-    const givenUp = this.#givenUp.get(index);
-    this.#givenUp.delete(index);
-    return givenUp?.term === term ? givenUp.by : null;
   }
 
   /** What `takeRequestsOf` will return. */
@@ -153,6 +150,7 @@ export class Proposer {
 
   /** Tells the requesters of all proposals that their outcome is unknown. */
   giveUpAll(): void {
+    this.givenUp.clear();
     for (const proposal of this.#proposals.takeAll()) answerUnknown(proposal);
   }
 
@@ -172,12 +170,7 @@ export class Proposer {
     }
     if (this.#proposals.isEmpty || stateMachine.isWithinEntry) return;
     if (nowMs - this.#stalledSinceMs < config.get("leader-wait-timeout")) return;
-    for (const proposal of this.#proposals.takeAll()) {
-      // The entry may still commit, and a later write of its term may serve a pop in it.
-      const { index, term } = proposal;
-      if (term !== 0) this.#givenUp.set(index, { term, by: isLeading ? "all clients" : "own clients" });
-      answerUnknown(proposal);
-    }
+    for (const proposal of this.#proposals.takeAll()) this.givenUp.add(proposal);
     reads.giveUpBeyond(commitIndex);
     events.repliesWritten();
   }

@@ -4,15 +4,14 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { isUndoablePop } from "../../engine/requests/call-timeout.ts";
-import { Request, type Requester } from "../../engine/requests/request.ts";
+import type { Request, Requester } from "../../engine/requests/request.ts";
 import { endAnswered } from "../../engine/requests/open-requests.ts";
-import { AdoptedWait } from "../../forwarding/waiting-call.ts";
 import { type Unblocking, unblockedAnswers } from "../../commands/waiting/unblock.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { ProposalQueue } from "../requests/proposal-queue.ts";
 
 export interface UncommittedPopsOptions {
-  readonly blocked: Pick<BlockedRequests, "unheard">;
+  readonly blocked: Pick<BlockedRequests, "standInFor">;
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly proposals: Pick<ProposalQueue, "replaceRequests">;
 }
@@ -58,17 +57,9 @@ export class UncommittedPops {
     return ended.length > 0;
   }
 
-  #standInFor({ args, caller, command, dbIndex }: Request): Request {
-    const requeue = (encoded: Uint8Array): void => this.#options.blocked.unheard.add(standIn, encoded);
-    const standIn = new Request(
-      new AdoptedWait(2, requeue, () => undefined, true),
-      command,
-      args,
-      dbIndex,
-      true,
-    );
-    standIn.caller = caller;
-    standIn.requester.open.put(standIn, "batch");
+  #standInFor(request: Request): Request {
+    const standIn = this.#options.blocked.standInFor(request);
+    standIn.caller = request.caller;
     return standIn;
   }
 }

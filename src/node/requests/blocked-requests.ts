@@ -14,7 +14,7 @@ import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { isOfOtherShard, KeptReplies } from "../../forwarding/kept-replies.ts";
+import { KeptReplies } from "../../forwarding/kept-replies.ts";
 import { Request, type Requester } from "../../engine/requests/request.ts";
 import type { UnheardAnswers } from "../../forwarding/unheard-answers.ts";
 import { AdoptedWait } from "../../forwarding/waiting-call.ts";
@@ -24,6 +24,12 @@ export interface Enders {
   endRead(waiterId: number): boolean;
   submitWrite(request: Request): void;
 }
+
+interface Waiting {
+  isWaiting(waiterId: number): boolean;
+}
+
+type PopCall = Pick<Request, "args" | "command" | "dbIndex">;
 
 /** All operations on one request are O(1): thousands of clients that wait may go at once. */
 export class BlockedRequests implements WaitingAnswers {
@@ -38,8 +44,8 @@ export class BlockedRequests implements WaitingAnswers {
   readonly #waiterIds = new Map<Requester, number>();
   /** How many of the logged requests would move an element to a key of this name. */
   readonly #destinations = new Map<string, number>();
-  /** Requesters that have gone while the log took no entry that says so: what they wait for would still be given to them. */
-  #gone: Requester[] = [];
+  /** Waiters whose clients have gone while the log took no entry that says so: what they wait for would still be given to them. */
+  readonly #goneIds: number[] = [];
   /** Infinity while a leader is known. */
   #leaderlessSinceMs = Infinity;
   readonly #clock: Pick<Clock, "wallMs" | "monotonicMs">;
@@ -102,18 +108,28 @@ export class BlockedRequests implements WaitingAnswers {
   ): void {
     const waiterId = this.waiterIdOf(requester);
     if (waiterId <= 0) return done(waiterId < 0 && endRead(waiterId));
-    const request = ownWrite(unblockCommand, [unblockCommand.name, String(waiterId), how], (answer) => {
-      if (how === "drop" && this.#requests.has(waiterId)) this.#gone.push(requester);
-      done(answer !== null && byteStringOf(answer) === integerReply(1));
-    });
-    submitWrite(request);
+    submitWrite(this.#unblockingOf(waiterId, how, done));
   }
 
-  /** Takes out those who have gone and still wait: to be unblocked once more, by a leader now and then. */
-  takeGone(): readonly Requester[] {
-    const gone = this.#gone;
-    if (gone.length > 0) this.#gone = [];
-    return gone;
+  #unblockingOf(waiterId: number, how: Unblocking, done: (hasWaited: boolean) => void): Request {
+    return ownWrite(unblockCommand, [unblockCommand.name, String(waiterId), how], (answer) => {
+      const hasWaited = answer !== null && byteStringOf(answer) === integerReply(1);
+      if (how === "drop" && !hasWaited) this.dropSoon(waiterId);
+      done(hasWaited);
+    });
+  }
+
+  /** The client of this waiter has gone, or has had an error. */
+  dropSoon(waiterId: number): void {
+    this.#goneIds.push(waiterId);
+  }
+
+  /** Takes out the waiters of `dropSoon`, and returns the writes that end those which still wait. A leader calls it now and then. */
+  takeDrops(state: Waiting): readonly Request[] {
+    return this.#goneIds
+      .splice(0)
+      .filter((waiterId) => state.isWaiting(waiterId))
+      .map((waiterId) => this.#unblockingOf(waiterId, "drop", () => undefined));
   }
 
   /** For how long no leader has been known; negative while one is. To be called at each tick. */
@@ -124,9 +140,8 @@ export class BlockedRequests implements WaitingAnswers {
 
   /** While no leader is known: gives up all that wait. Nothing is served here, and perhaps elsewhere. */
   giveUp(): void {
-    // For a requester that is closed, the client's node requeues already.
-    for (const [waiterId, { requester }] of [...this.#requests])
-      if (!requester.isClosed) this.#abandon(waiterId, (reply) => reply.error(errors.timeoutNotCommitted));
+    for (const [waiterId, request] of [...this.#requests])
+      if (isOfOwnClient(request)) this.#abandon(waiterId, (reply) => reply.error(errors.timeoutNotCommitted));
   }
 
   /**
@@ -166,30 +181,24 @@ export class BlockedRequests implements WaitingAnswers {
   }
 
   /** Requeues what a waiter gets whose client does not wait any more. */
-  watch(waiterId: number, { command, args, dbIndex }: Pick<Request, "args" | "command" | "dbIndex">): void {
-    const answered = (encoded: Uint8Array): void => this.unheard.add(request, encoded);
-    const request = new Request(
-      new AdoptedWait(2, answered, () => undefined, true),
-      command,
-      args,
-      dbIndex,
-      true,
-    );
-    this.add(waiterId, request);
+  watch(waiterId: number, call: PopCall): void {
+    this.add(waiterId, this.standInFor(call));
   }
 
-  /** Ends a waiter whose client had its error before the command ran. What the waiter gets until then is requeued. */
-  disown(waiterId: number, call: Pick<Request, "args" | "command" | "dbIndex">): void {
-    this.kept.waiterEnded(waiterId, call.args);
-    this.watch(waiterId, call);
-    this.#gone.push(this.#requests.get(waiterId)!.requester);
+  /** An open request in the place of a pop whose client does not wait any more. The elements in its reply are requeued. */
+  standInFor({ args, command, dbIndex }: PopCall): Request {
+    const answered = (encoded: Uint8Array): void => this.unheard.add(request, encoded);
+    const requester = new AdoptedWait(2, answered, () => undefined, true);
+    const request = new Request(requester, command, args, dbIndex, true);
+    requester.open.put(request, "batch");
+    return request;
   }
 
   /**
    * A snapshot has taken the place of entries: what those came to who are not among the waiting any more, nobody here has seen.
    * Adopted ones are left to the leader that they came from, and to the proxy should it be lost, while their clients are there.
    */
-  restored(state: { isWaiting(waiterId: number): boolean }): void {
+  restored(state: Waiting): void {
     for (const [waiterId, { requester }] of [...this.#requests]) {
       if ((requester instanceof AdoptedWait && !requester.isClosed) || state.isWaiting(waiterId)) continue;
       this.replyTo(waiterId).error(errors.timeoutNotCommitted);
@@ -254,12 +263,12 @@ export class BlockedRequests implements WaitingAnswers {
   }
 }
 
-/**
- * Whether this node can answer the request now, and requeue what it gets later. Only one node may do so. A follower does it for its own
- * clients, and the node of another shard whose link is lost asks for the outcome.
- */
+/** Whether this node can answer the request now, and requeue what it gets later. */
 function mayEndWithoutLog(request: Request): boolean {
-  const { origin, requester } = request;
-  const isOfFollower = origin !== null && !isOfOtherShard(origin.node);
-  return isUndoablePop(request) && !requester.isClosed && !isOfFollower;
+  return isUndoablePop(request) && isOfOwnClient(request);
+}
+
+/** Only the client's node may end a pop without the log, or an element would be requeued twice. For a closed requester, it has done so. */
+function isOfOwnClient({ origin, requester }: Request): boolean {
+  return origin === null && !requester.isClosed;
 }

@@ -6,7 +6,9 @@ import { guaranteesLevel } from "../../base/version.ts";
 import { type DataCommand, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { ShardFacts } from "../../engine/shard-facts.ts";
+import { foundCalls } from "../../engine/slots/named-keys.ts";
 import type { TextReader } from "../../engine/slots/text-lists.ts";
+import type { InnerCall } from "../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
@@ -68,8 +70,10 @@ function entry(
   });
 }
 
-function outcomeOf({ transactions: { decisions, ended } }: Shard, id: string): Outcome["outcome"] {
-  if (decisions.has(id) || ended.get(id) === true) return "committed";
+function outcomeOf({ transactions }: Shard, id: string): Outcome["outcome"] {
+  const { decisions, ended } = transactions;
+  if (decisions.has(id) || ended.get(id) === true || transactions.repliesOf(id) !== undefined)
+    return "committed";
   return ended.has(id) ? "aborted" : "unknown";
 }
 
@@ -126,8 +130,12 @@ function decide(
     .filter(([shardId]) => shardId !== own)
     .map(([shardId, ending]) => [shardId, endingTexts({ ...ending, ...changes.get(shardId) })] as const);
   if (decision.length > 0) transactions.decisions.set(id, new Map(decision));
-  transactions.keepReplies(id, replies);
+  transactions.keepReplies(id, replies, isBlockingPop(context, part.calls.concat(endings.get(own)!.calls)));
   return { id, replies };
+}
+
+function isBlockingPop({ commands }: DataContext, calls: readonly InnerCall[]): boolean {
+  return calls.length === 1 && foundCalls(commands, calls)[0]?.command.requeue !== undefined;
 }
 
 function runAtHome(context: DataContext, part: StoredPart, message: Commit): GatheredResult {

@@ -206,7 +206,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "message",
     cause:
-      "At that command, its node or gateway has no leader, or cannot catch up with it within half of `election-timeout`.",
+      "At that command, its node or gateway has no leader, or cannot catch up with it within half of `election-timeout`. For notifications, the same holds for all nodes of another shard.",
     holds: ({ had, hasWaited, operation }) =>
       (hasWaited || operation.lacksLeader) && ["server", "loss", "lossy", "memory"].some((kind) => had(kind)),
   },
@@ -248,7 +248,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "lost element",
     cause:
-      "The client's node has lost the leader's reply, and gets that entry only in a snapshot. The client is told that the outcome is unknown.",
+      "The client is told that the outcome is unknown. Its node has lost the leader's reply and gets that entry only in a snapshot, or loses its link again while it puts the element back.",
     holds: ({ connection, had, operation }) =>
       hasUnknownOutcome(operation) && had("snapshot", connection.target) && !had("loss", connection.target),
   },

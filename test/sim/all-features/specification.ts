@@ -37,12 +37,13 @@ export class Specification {
   readonly #execution: Execution;
   readonly #reply = new ReplyBuffer();
   #index = 0;
+  #revision = 0;
 
   constructor() {
     const published = (channel, text) => (this.published.push([channel, text]), 0);
     this.#execution = new Execution(this.keyspace, commands, { ...noEvents, published });
     this.keyspace.observer = new KeyWatch({
-      tracking: { keyChanged: (key) => this.changedKeys.push(key), writeOf: ignore },
+      tracking: { keyChanged: (key) => this.#keyChanged(key), writeOf: ignore },
       buffer: { isRead: false, interrupt: ignore },
       revision: () => 0,
       eventClasses: () => eventClasses,
@@ -50,8 +51,15 @@ export class Specification {
     });
   }
 
+  /** An event that changes nothing, such as that of an LTRIM which removes no element, makes no cached reply stale. */
+  #keyChanged(key: string): void {
+    if (this.keyspace.revision !== this.#revision) this.changedKeys.push(key);
+    this.#revision = this.keyspace.revision;
+  }
+
   /** The clocks of several shards differ, so this one may go back. */
   setClock(clockMs: number): void {
+    this.#revision = this.keyspace.revision;
     this.published = [];
     this.notified = [];
     this.changedKeys = [];

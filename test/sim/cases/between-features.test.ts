@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
+import { observerOfSteps } from "../world/step-observer.ts";
 import { usualNetwork } from "../world/virtual-network.ts";
 import { textOf } from "../world/virtual-client.ts";
 
@@ -484,4 +485,47 @@ test("an element is requeued on another shard that is heard again long after its
   for (const heal of heals) heal();
   whole.run(3000);
   expect(worker.ask("LRANGE {b}jobs 0 -1")).toEqual(["[one]"]);
+});
+
+const impatient = {
+  shards: 2,
+  settings: {
+    standalone: "no",
+    "follower-mode": "standalone",
+    "leader-wait-timeout": "1000",
+    "proxy-response-timeout": "1000",
+  },
+};
+
+test.each([
+  ["in one entry of another shard", "{b}jobs {a}none", 1],
+  ["in a transaction that another shard decides", "{a}none {b}jobs", 1],
+  ["in one entry of its own leader", "{a}jobs {b}none", 0],
+  ["in a transaction that its own leader decides", "{b}none {a}jobs", 0],
+])("a pop on two shards gets the element that it has taken %s, after a long cut", (_, keys, at) => {
+  const { world, whole, leader, network } = worldOf(impatient);
+  const { machines } = world.shards[at];
+  const key = keys.split(" ").find((each) => each.endsWith("jobs"));
+  const worker = world.talk(leader, `RPUSH ${key} one two`);
+  const { member } = world.shards[at].leader.process.node;
+  const entryCount = keys.startsWith(key) ? 1 : 2;
+  const { lastIndex } = member.raft;
+  let heals;
+  const cutOnceLogged = () => {
+    if (member.raft.lastIndex >= lastIndex + entryCount)
+      heals ??= machines.filter((each) => each !== leader).map(({ name }) => network.cut(name, leader.name));
+  };
+  whole.observers.push(observerOfSteps(cutOnceLogged));
+  worker.send(`BLPOP ${keys} 0`);
+  const other = world.shards[0].machines.find((each) => each !== leader);
+  // Later transactions make a shard forget the earlier ones.
+  for (let left = 2; left > 0; left--) {
+    whole.run(12_000);
+    expect(world.talk(other).ask("MSET {a}x 1 {b}x 1")).toEqual(["OK"]);
+  }
+  expect(world.talk(other).ask(`LLEN ${key}`)).toEqual(["1"]);
+  expect(worker.takeReplies()).toEqual([]);
+  for (const heal of heals) heal();
+  expect(worker.ask()).toEqual([`[${key}, one]`]);
+  expect(worker.ask(`LRANGE ${key} 0 -1`)).toEqual(["[two]"]);
 });

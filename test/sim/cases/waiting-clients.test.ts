@@ -179,3 +179,16 @@ test("an element is requeued if the client's node applies its pop after it has g
   expect(scene.answers).toEqual([expect.stringMatching(/^-TIMEOUT/)]);
   expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[a]");
 });
+
+test("an element is requeued if a leader applies its own client's pop after it has given that up", () => {
+  const scene = new Scene(7);
+  const { world, leader } = scene;
+  scene.push("RPUSH queue one two");
+  for (const { name } of world.machines) if (name !== leader) world.network.cut(name, leader);
+  scene.wait(leader, "BLPOP queue 0");
+  scene.untilAnswered();
+  world.network.heal();
+  world.run(3000);
+  expect(scene.answers).toEqual(["-TIMEOUT not committed yet"]);
+  expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[one, two]");
+});

@@ -395,7 +395,7 @@ const application: readonly Mutant[] = [
     edits: [
       {
         file: "node/replica/applier.ts",
-        find: 'else if (entry.kind === "command" || stateMachine.isResetting)\n      runner.runBody(index, untilMs, proposer.takeGivenUp(index, entry.term));',
+        find: 'else if (entry.kind === "command" || stateMachine.isResetting)\n      runner.runBody(index, untilMs, proposer.givenUp.take(index));',
         replace:
           'else if (entry.kind === "command") {\n      runner.runBody(index, Infinity);\n      if (this.#replica.raft.appliedIndex === 0) runner.runBody(index, Infinity);\n    }',
       },

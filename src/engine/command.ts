@@ -445,6 +445,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   routedBy: undefined,
   usesAllKeys: undefined,
   changesDefinitions: undefined,
+  userRules: undefined,
   usedKeys: undefined,
   carriesClock: undefined,
   followsEviction: undefined,

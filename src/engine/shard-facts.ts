@@ -28,6 +28,8 @@ export interface ShardFacts {
   readonly usesAllKeys?: "shard" | "database";
   /** It changes users or function libraries, which all shards have in common. */
   readonly changesDefinitions?: true;
+  /** The rules that a call applies to the user of that name. */
+  userRules?(args: readonly string[], name: string): readonly string[];
   /** For an internal command whose keys no key specification describes. */
   usedKeys?(args: readonly string[]): UsedKeys;
   /** Its first argument is the time of another shard, and its entry must not be stamped earlier. */

@@ -42,6 +42,7 @@ const setUser = dataCommand({
   complexity: "O(N) with N rules, counting those that the user already has",
   syntax: "username [rule...]",
   beforeLogging: withHashedPasswords,
+  userRules: (args, name) => (args[2] === name ? args.slice(3) : []),
   finishedByClientNode: (args) => answeredWhenPushed(args, args.slice(2, 3)),
   run(context, args) {
     const { reply, keyspace, commands } = context;

@@ -9,7 +9,9 @@ import { errorFor } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
-import { restrictedCaller } from "../../engine/permissions/users.ts";
+import type { User } from "../../engine/permissions/user.ts";
+import { userNameOf } from "../../engine/permissions/user-id.ts";
+import { restrictedCaller, usersOf } from "../../engine/permissions/users.ts";
 import type { DataCommand, Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { TransactionBudget } from "../../engine/limits/limit.ts";
@@ -57,13 +59,36 @@ export function answerTexts(reply: Reply, texts: readonly string[]): void {
 /** The error reply if the caller may not run one of the client's commands, or a pipeline's replies may be too large; else null. */
 export function refusalOfOpening(
   context: DataContext,
-  { calls, checked, isPipeline }: Opening,
+  { calls, checked, isPipeline, isWhole }: Opening,
 ): string | null {
   const isOfSeveral = isPipeline || calls.some(isBoundary);
   if (isOfSeveral && mayReplyTooMuch(context.keyspace, context.commands, calls))
     return crossShardErrors.repliesTooLarge;
   if (isPipeline && mayExceedReplyLimit(context, calls)) return crossShardErrors.repliesTooLarge;
-  return denialOf(context, isPipeline ? calls : checked);
+  return (
+    denialOf(context, isPipeline ? calls : checked) ??
+    (isWhole ? denialAfterOwnChange(context, checked) : null)
+  );
+}
+
+/** A transaction that takes a permission from its own user and then needs it is refused whole, because one command may span shards. */
+function denialAfterOwnChange(context: DataContext, calls: readonly InnerCall[]): string | null {
+  const { caller, commands, keyspace } = context;
+  if (caller.user === "" || !keyspace.rules.fixesPermissions) return null;
+  const name = userNameOf(caller.user);
+  let changed: User | null = null;
+  for (const { args, dbIndex } of calls) {
+    const found = commands.lookup(args);
+    if (found.kind === "error" || found.command.scope !== "data") continue;
+    const denial = changed === null ? null : denialFor(changed, found, args, dbIndex);
+    if (denial !== null) return denial.text;
+    const rules = found.command.userRules?.(args, name) ?? [];
+    if (rules.length === 0) continue;
+    const users = usersOf(keyspace.definitions, commands);
+    const next: User = changed === null ? users.draft(name) : users.build(name, changed.keptText);
+    if (next.applyAll(rules, commands) === null) changed = next;
+  }
+  return null;
 }
 
 /** The error reply if the caller may not run one of the calls; else null. */

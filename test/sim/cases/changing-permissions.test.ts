@@ -52,3 +52,15 @@ test.each([
     expect(operator.ask("MGET {a} {b}")).toEqual([values]);
   },
 );
+
+test("a transaction that takes a permission from its own user and then needs it changes nothing", () => {
+  const world = new GatewayWorld({ shards: 2, settings: { standalone: "yes" } }).form();
+  world.migrate("b", 1);
+  const operator = world.talk(world.shards[0].leader, "ACL SETUSER app on >secret ~* +@all");
+  const client = world.talk(world.shards[0].leader, "AUTH app secret");
+  const run = (rules: string) =>
+    client.ask("MULTI", `ACL SETUSER app ${rules}`, "MSET {a} 1 {b} 1", "EXEC").at(-1);
+  expect(run("resetkeys ~{a}")).toMatch(/^-EXECABORT .*NOPERM/);
+  expect(operator.ask("MGET {a} {b}")).toEqual(["[(nil), (nil)]"]);
+  expect(run("-incr")).toBe("[OK, OK]");
+});

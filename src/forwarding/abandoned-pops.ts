@@ -10,6 +10,11 @@ type Options = Pick<ProxyOriginOptions, "clock" | "unheard" | "waiting">;
 
 type Abandoned = Pick<Outstanding, "reply" | "request" | "requestId" | "returned" | "waiterId">;
 
+/** For so long the outcome of a pop is sought while its shard has a leader. */
+export const outcomeWaitMs = 600_000;
+/** Most were never logged, so only so many are kept for that long. */
+const lastingCountMax = 1000;
+
 export class AbandonedPops {
   readonly #options: Options;
   /** The pops that this node has not applied yet, by request id; oldest first. */
@@ -47,8 +52,11 @@ export class AbandonedPops {
     for (const [requestId, { request }] of this.#open) this.#open.set(requestId, { request, atMs });
   }
 
-  /** Forgets those whose clients had gone by `dueMs` of the monotonic clock. */
+  /** Forgets old ones, but none whose client has gone after `dueMs` of the monotonic clock. */
   expire(dueMs: number): void {
-    for (const [requestId, { atMs }] of this.#open) if (atMs <= dueMs) this.#open.delete(requestId);
+    for (const [requestId, { atMs }] of this.#open) {
+      if (atMs > dueMs - (this.#open.size > lastingCountMax ? 0 : outcomeWaitMs)) return;
+      this.#open.delete(requestId);
+    }
   }
 }

@@ -30,8 +30,9 @@ export interface ShardCall {
   readonly author?: Author | null;
   /** It may be executed twice, so it is also sent again when its outcome is unknown. */
   readonly isRepeatable?: boolean;
-  /** As in `Requester`. */
-  readonly needsOutcome?: boolean | undefined;
+  /** These two become the fields of the call's `Requester`. */
+  readonly needsOutcome?: boolean;
+  readonly pop?: Requester["pop"];
   /** As `Caller.replyBytesMax`. */
   readonly replyBytesMax?: number | undefined;
   /** The client's command, whose report gets the messages that this call publishes. */
@@ -96,6 +97,7 @@ export class ForwardedCalls {
     client.noTouch = call.noTouch ?? false;
     client.author = call.author ?? null;
     client.needsOutcome = call.needsOutcome ?? false;
+    client.pop = call.pop;
     client.reply.protocol = call.protocol ?? 2;
     client.replied = (encoded, request, isFromHere) => {
       if (encoded === null) return this.#replied(open, null, unsent);

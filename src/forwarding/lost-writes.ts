@@ -2,7 +2,8 @@
 //
 // Each write carries the term of that leader, which logs it in that term or not at all. Every replica of the shard keeps the replies
 // (forwarding/kept-replies.ts), so any replica can return the reply. A replica that has applied an entry of a later term without having
-// seen the write knows that the write will never be executed. Only then is the write resent.
+// seen the write knows that the write will never be executed. So does a leader that stays (node/member/write-fence.ts). Only then is the
+// write resent.
 
 import { bytesOf } from "../base/byte-strings.ts";
 import type { Clock, Timer } from "../base/clock.ts";
@@ -35,7 +36,8 @@ export interface LostWritesOptions {
 
 type KnownPosition = LogPosition & { readonly atMs: number };
 
-const askEveryMs = 20;
+/** The longer time is for outcomes that no client waits for. */
+const askEveryMs = { awaited: 20, other: 200 } as const;
 /** A replica that was restored from a snapshot since a position cannot tell that a write was not executed, so positions are kept recent. */
 const positionAgeMsMax = 1000;
 const writesPerQuestionMax = 10_000;
@@ -52,6 +54,7 @@ export class LostWrites {
   /** By link: the term of a position that a rejected request has put in doubt. */
   readonly #doubtedTerms = new Map<number, Term>();
   #timer: Timer | null = null;
+  #isSlow = false;
 
   constructor(options: LostWritesOptions) {
     this.#options = options;
@@ -59,6 +62,7 @@ export class LostWrites {
 
   stop(): void {
     this.#timer?.cancel();
+    this.#timer = null;
   }
 
   /** False if the request has to wait until the term of the node behind `link` is known. */
@@ -122,12 +126,16 @@ export class LostWrites {
     this.#positions.delete(link);
     this.#doubtedTerms.delete(link);
     this.#ledAtMs.delete(link);
-    this.#askLater();
+    if (this.#isSlow) this.stop();
+    this.askLater();
   }
 
-  #askLater(): void {
+  /** Asks until all lost writes have an outcome or are given up. */
+  askLater(): void {
     const { clock, linksBeside, origin } = this.#options;
-    this.#timer ??= clock.after(askEveryMs, () => {
+    if (this.#timer !== null) return;
+    this.#isSlow = !origin.isOutcomeAwaited;
+    this.#timer = clock.after(this.#isSlow ? askEveryMs.other : askEveryMs.awaited, () => {
       this.#timer = null;
       const lost = origin.outcomes.openWrites();
       // A node gets one question at a time, so that has the writes of all lost leaders of its shard.
@@ -136,7 +144,7 @@ export class LostWrites {
         for (const other of linksBeside(link))
           questions.set(other, writes.concat(questions.get(other) ?? []));
       for (const [link, writes] of questions) this.#ask(link, writes.slice(0, writesPerQuestionMax));
-      if (lost.size > 0) this.#askLater();
+      if (lost.size > 0) this.askLater();
     });
   }
 

@@ -16,6 +16,7 @@ import type { Clock } from "../base/clock.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import type { MemoryBudget } from "../base/memory-budget.ts";
 import { unblockCommand, unblockedAnswers, type Unblocking } from "../commands/waiting/unblock.ts";
+import { blockingPopOf } from "../engine/requests/blocking-pop.ts";
 import { isUndoablePop } from "../engine/requests/call-timeout.ts";
 import { errorReply } from "../engine/slots/encoded-replies.ts";
 import type { ProxySender } from "../peer/proxy-sender.ts";
@@ -31,7 +32,7 @@ import { Request, type Requester } from "../engine/requests/request.ts";
 import { userIdUnder } from "../engine/permissions/user-id.ts";
 import { LinkCalls } from "./link-calls.ts";
 import type { UnheardAnswers } from "./unheard-answers.ts";
-import { AbandonedPops } from "./abandoned-pops.ts";
+import { AbandonedPops, outcomeWaitMs } from "./abandoned-pops.ts";
 import { LeaderResponses } from "./leader-responses.ts";
 import { LoggedOutcomes } from "./logged-outcomes.ts";
 import { type OriginClient, OriginClients, type Outstanding } from "./origin-clients.ts";
@@ -170,6 +171,11 @@ export class ProxyOrigin {
     return this.#clients.lost.size;
   }
 
+  /** Whether a client waits for one of those outcomes. O(lost clients). */
+  get isOutcomeAwaited(): boolean {
+    return this.#clients.lost.values().some(({ requester }) => requester.needsOutcome !== true);
+  }
+
   /** How many requests of the requester have been taken, and neither answered nor handed back. */
   openCountOf(requester: Requester): number {
     return this.#clients.byRequester.get(requester)?.outstanding.length ?? 0;
@@ -293,9 +299,16 @@ export class ProxyOrigin {
   /** The client will not get the reply of a pop. Its outcome is still sought, in this node's log or on the leader's shard. */
   #abandon({ leader }: OriginClient, { index, request, requestId, term }: Outstanding): void {
     const { clock, hasLog, unheard } = this.#options;
-    const { args, command, dbIndex, isWrite, requester } = request;
-    if (command.requeue === undefined || (hasLog === false && (term === 0 || requester.isClosed))) return;
-    const copy = new Request(new GoneClient(requester, this, unheard), command, args, dbIndex, isWrite);
+    const { requester } = request;
+    const pop = blockingPopOf(request);
+    if (pop === null || (hasLog === false && (term === 0 || requester instanceof GoneClient))) return;
+    const copy = new Request(
+      new GoneClient(requester, this, unheard),
+      pop.command,
+      pop.args,
+      pop.dbIndex,
+      true,
+    );
     if (hasLog !== false)
       return this.#abandoned.add({ request: copy, requestId, reply: null, returned: false, waiterId: 0 });
     const successor = this.#clients.clientOf(copy.requester);
@@ -328,15 +341,21 @@ export class ProxyOrigin {
       ) {
         restartTimeouts(client, nowMs);
         this.#endLostPop(client, nowMs, leaderWaitMs);
-      } else if (sinceMs <= nowMs - responseMs * timeoutFactorOf(client)) {
+      } else if (sinceMs <= nowMs - this.#limitFor(client, responseMs * timeoutFactorOf(client))) {
         client.timeoutCount++;
         this.responses.giveUp(client);
       } else if (client.outstanding.length > 0) client.outstanding[0]!.leaderlessSinceMs = Infinity;
     }
     for (const client of this.#clients.lost)
-      if (nowMs - client.lostAtMs >= leaderWaitMs) this.#giveUpLost(client);
+      if (nowMs - client.lostAtMs >= this.#limitFor(client, leaderWaitMs)) this.#giveUpLost(client);
     if (this.#options.lacksLeader?.(noNode) === true) this.#abandoned.renew();
     this.#abandoned.expire(dueMs);
+  }
+
+  /** The nodes of another shard may name a leader that has just lost its majority, or whose entries wait for disk space. */
+  #limitFor({ requester }: OriginClient, usualMs: number): number {
+    const isLong = requester.needsOutcome === true && this.#options.hasLog === false;
+    return isLong ? Math.max(usualMs, outcomeWaitMs) : usualMs;
   }
 
   /** A deferred pop gets the error of a logged one. It stays open, so that an element is requeued if the log shows that it has taken one. */

@@ -40,8 +40,12 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   readonly keep: (origin: PassedFrom, encoded: ByteRange | null) => void;
   /** As `KeptReplies.keepDropped`. */
   readonly keepDropped?: (origin: PassedFrom, rest: readonly string[]) => void;
-  /** This node's term, or 0 if its cluster keeps no replies yet; its applied index; and the outcome of each of the writes. */
-  readonly outcomesOf: (from: NodeId, writes: readonly SentWrite[]) => readonly string[];
+  /** `done` gets this node's term, or 0 if its cluster keeps no replies yet; its applied index; and the outcome of each of the writes. */
+  readonly findOutcomes: (
+    session: ProxySession,
+    writes: readonly SentWrite[],
+    done: (texts: readonly string[]) => void,
+  ) => void;
   /** A request that came through node `from` has been executed. */
   readonly executed?: (from: NodeId, request: Request) => void;
   /** Takes the link calls that are questions for the leader. */

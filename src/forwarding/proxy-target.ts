@@ -335,8 +335,11 @@ class ProxiedClient implements Requester, Recipient {
     const writes: SentWrite[] = [];
     for (let at = 1; at + 2 < args.length; at += 3)
       writes.push({ requestId: Number(args[at]), term: Number(args[at + 1]), index: Number(args[at + 2]) });
-    answerTexts(this.reply, this.#options.outcomesOf(this.#session.from, writes));
-    this.#respond({ kind: "reply", requestId, bytes: this.reply.takeAll() });
+    this.#options.findOutcomes(this.#session, writes, (texts) => {
+      const reply = new ReplyBuffer();
+      answerTexts(reply, texts);
+      if (!this.#closed) this.#respond({ kind: "reply", requestId, bytes: reply.takeAll() });
+    });
   }
 
   #sendReport(requestId: number, { report }: Request): void {

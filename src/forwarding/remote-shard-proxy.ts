@@ -183,6 +183,8 @@ export class RemoteShardProxy {
   tick(): void {
     const { config } = this.#options;
     this.#origin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
+    // The reply of a pop can also time out on a link that stays.
+    if (this.#origin.lostCount > 0) this.#lost.askLater();
   }
 
   /** Changes whenever the route of a command may have changed. */

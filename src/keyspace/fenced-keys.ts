@@ -4,7 +4,7 @@
 import { slotOfKey } from "../shard-state/pins.ts";
 import type { Keyspace } from "./keyspace.ts";
 
-/** Whether the key is spared for that reason. O(1) while no slot migrates. */
+/** Whether the key's slot is fenced, so that the key must not be evicted. O(1) while no slot migrates. */
 export function isFenced({ pins, rules, shard }: Keyspace, dbIndex: number, key: string): boolean {
   if (shard === null || shard.outgoingMigrations.size === 0 || !rules.sparesFencedKeys) return false;
   return shard.standingOf(slotOfKey(pins, dbIndex, key)) === "fenced";

@@ -199,6 +199,13 @@ export class RemoteShardLinks {
     return session.link;
   }
 
+  /** Ends the other links that the node behind `kept` has opened. */
+  closeOtherSessions(kept: ProxySession): void {
+    for (const other of [...this.#sessions])
+      if (other !== kept && other.from === kept.from)
+        other.link.close("the other node has given up this link");
+  }
+
   #schedulePoll(): void {
     if (this.#pollTimer !== null) return;
     const { clock, options } = this.#environment;

@@ -97,9 +97,9 @@ export class Transactions {
   waitingCount = 0;
   /** Rises whenever locks are taken, released, or found abandoned. Not replicated. */
   revision = 0;
-  /** Those of the ids in `ended`. */
+  /** The replies of a part are kept for as long as its id is in `ended`. */
   readonly #replies = new RecentReplies(keptRepliesBytesMax);
-  /** Those of blocking pops are kept longer, because their elements are nowhere else. */
+  /** The replies of blocking pops are kept longer, because their elements are nowhere else. */
   readonly #popReplies = new RecentReplies(keptPopBytesMax);
 
   /** Whether a transaction is prepared or unfinished, so that another shard may still need this shard. */

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { outcomeWaitMs } from "../../src/forwarding/abandoned-pops.ts";
 import { BlockedRequests } from "../../src/node/requests/blocked-requests.ts";
 import { ProxyOrigin } from "../../src/forwarding/proxy-origin.ts";
 import type { Call } from "../../src/engine/call.ts";
@@ -542,7 +543,7 @@ describe("ProxyOrigin and clients that have gone", () => {
     ran(writing, 0, "1");
     const late = tracingOriginWith("BLPOP k 5");
     late.proxy.forget(late.client);
-    late.nowMs = 2000;
+    late.nowMs = outcomeWaitMs + 2000;
     late.proxy.checkTimeouts(1000, 300);
     ran(late, 0, "a");
     for (const { blocked, unheard } of [dropped, writing, late])

@@ -47,7 +47,7 @@ class Target {
     forget: () => undefined,
     argsOfWaiter: () => [],
     keep: () => undefined,
-    outcomesOf: () => [],
+    findOutcomes: (_, __, done) => done([]),
     unblock: (_requester, _how, done) => done(false),
     submitRead: (request) => {
       request.requester.open.put(request, "reads");

@@ -155,7 +155,7 @@ function* popFirst(
 
 /** Runs the command once. `key` is one of its keys. */
 function* take(session: Session, call: FoundCall, key: NamedKey, places: BlockedPlaces): Task<string> {
-  const taking = { ...session, needsOutcome: call.command.requeue !== undefined };
+  const taking = { ...session, pop: call.command.requeue === undefined ? undefined : call };
   return onlyReplyIn(yield* runTransaction(taking, { watched: places.guardFor(key), calls: [call] }));
 }
 

@@ -55,8 +55,8 @@ export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "
   readonly replyLimits: ReplyLimits;
   /** The most that the replies of all shards to the running transaction may have together. */
   readonly replyBytesMax: number | undefined;
-  /** The transaction is a blocking pop that takes an element, so its write is as in `Requester.needsOutcome`. */
-  readonly needsOutcome?: boolean;
+  /** Set if the transaction is a blocking pop that takes its element, which must not be lost with a reply. */
+  readonly pop?: Requester["pop"];
   /** The shards that have not answered a transaction of this node in time, nor any since. */
   readonly silentShards: Set<ShardId>;
   /** The shards for whose feature level this node has waited (gossip-waits.ts). */

@@ -107,7 +107,7 @@ class TransactionRun {
     this.#isWrite = transaction.calls.some(({ command }) => goesThroughLog(command));
     this.#isBatch = transaction.callCounts !== undefined;
     this.#untilMs = timeoutAtOf(session);
-    this.#mayJoinBatch = hasRounds && this.#isWrite && session.needsOutcome !== true;
+    this.#mayJoinBatch = hasRounds && this.#isWrite && session.pop === undefined;
   }
 
   /** Returns the outcome of EXEC: `unsent` if a shard was unavailable, or the node is closing. */
@@ -238,7 +238,7 @@ class TransactionRun {
       untilMs,
       protocol: session.requester.reply.protocol,
       replyBytesMax: session.replyBytesMax,
-      needsOutcome: session.needsOutcome,
+      pop: session.pop,
     });
     if (outcome.kind === "done") yield* awaitEvictions(session, this.#checked, [{ shardId }]);
     if (outcome.kind === "done" || outcome.kind === "unknown") return outcome;
@@ -310,7 +310,11 @@ function isPlainRead({ gathering, probes, shares }: Plan): boolean {
 }
 
 function withoutValues({ command, args, dbIndex }: FoundCall): InnerCall {
-  if (command.group === "pubsub" || args.every(({ length }) => length <= checkedBytesMax))
+  if (
+    command.group === "pubsub" ||
+    command.userRules !== undefined ||
+    args.every(({ length }) => length <= checkedBytesMax)
+  )
     return { args, dbIndex };
   const keys = new Set(keysOf(command, args));
   return { dbIndex, args: args.map((arg, at) => (keys.has(at) ? arg : arg.slice(0, checkedBytesMax))) };

@@ -421,7 +421,7 @@ export class TwoPhaseCommit {
     const { leaveQueue, session } = this.attempt;
     const answer = yield* ask(session, commit);
     this.#renewal.stop();
-    if (answer.kind !== "unknown" || session.needsOutcome !== true) return answer;
+    if (answer.kind !== "unknown" || session.pop === undefined) return answer;
     leaveQueue?.();
     const later = yield* ask(session, { ...commit, untilMs: session.clock.monotonicMs() + popWaitMsMax });
     return decoded(later, readOutcome) === null ? answer : later;

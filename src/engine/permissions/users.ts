@@ -111,7 +111,7 @@ export function restrictedClient(
   return fixed === "" ? null : users.build(userNameOf(userId), fixed);
 }
 
-/** For `Caller.definition`. */
+/** The stored text of the user with that id; "" if there is none. */
 export function definitionOf({ keyspace }: Pick<DataContext, "keyspace">, userId: string): string {
   return keyspace.definitions.get("user", userNameOf(userId)) ?? "";
 }

@@ -20,6 +20,7 @@ export class OwnCall implements Requester {
   author: Author | null = null;
   isClosed = false;
   needsOutcome = false;
+  pop: Requester["pop"] = undefined;
   readonly open = new OpenRequests();
   replied: Replied;
 

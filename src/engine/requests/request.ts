@@ -51,6 +51,8 @@ export interface Requester {
   readonly isOutputFull?: boolean;
   /** An element would be lost if the outcome of its write stayed unknown, so the write does not time out while no leader can be heard. */
   readonly needsOutcome?: boolean;
+  /** Its write is a transaction of only this pop, whose keys were on several shards. */
+  readonly pop?: Pick<Request, "args" | "command" | "dbIndex"> | undefined;
   /** Nobody reads the answers any more. */
   readonly isClosed: boolean;
   /**

@@ -322,7 +322,7 @@ export class GatewaySession implements TargetSession {
       case outcomesWord: {
         const closeOtherLinks = (): void => this.#environment.closeOthers(this);
         return askOutcomes(
-          { node, member, gatewayId: this.from, users: this.users, closeOtherLinks },
+          { member, gatewayId: this.from, users: this.users, closeOtherLinks },
           words,
           answer,
         );

@@ -1,23 +1,13 @@
 // Tells a gateway what became of the writes that it had sent on a lost link.
-//
-// A write of an earlier term that is not in the log will never be there (forwarding/kept-replies.ts). But a link can also be lost while
-// its leader stays. The leader then closes the gateway's other links, so that no more can arrive, and commits an entry. A write that it has
-// not applied by then was not executed either.
 
-import { assert } from "../../base/assert.ts";
-import { unblockCommand } from "../../commands/waiting/unblock.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { ClusterMember } from "../../node/member/cluster-member.ts";
-import type { ClusterNode } from "../../node/cluster-node.ts";
+import { fenceWrites } from "../../node/member/write-fence.ts";
 import { leaderlessMark, outcomeMarks, type SentWrite } from "../../forwarding/kept-replies.ts";
 import type { Term } from "../../raft/types.ts";
 import type { ProvenUsers } from "./proven-users.ts";
 
-/** A write that does nothing. */
-const barrier = [unblockCommand.name, "0", "drop"];
-
 export interface OutcomesAsker {
-  readonly node: Pick<ClusterNode, "calls">;
   readonly member: ClusterMember;
   readonly gatewayId: number;
   readonly users: Pick<ProvenUsers, "hasRecentUser" | "user">;
@@ -30,21 +20,14 @@ export function askOutcomes(
   words: readonly string[],
   done: (texts: readonly string[]) => void,
 ): void {
-  const { closeOtherLinks, member, node } = asker;
+  const { closeOtherLinks, member, users } = asker;
   const writes: Required<SentWrite>[] = [];
   for (let at = 0; at + 3 < words.length; at += 4) {
     const [requestId = 0, term = 0, index = 0, waiterId = 0] = words.slice(at, at + 4).map(Number);
     writes.push({ requestId, term, index, waiterId });
   }
-  const term = member.raft.currentTerm;
-  const mayFence = member.disposition === "serve" && asker.users.hasRecentUser;
-  if (!mayFence || !writes.some((write) => write.term === term))
-    return done(outcomeTextsOf(asker, writes, 0));
-  closeOtherLinks();
-  node.calls.write(barrier, (error) => {
-    const isFenced = error === null && member.raft.currentTerm === term;
-    if (!member.isStopped) done(outcomeTextsOf(asker, writes, isFenced ? term + 1 : 0));
-  });
+  const fenced = users.hasRecentUser ? writes : [];
+  fenceWrites(member, fenced, closeOtherLinks, (openTerm) => done(outcomeTextsOf(asker, writes, openTerm)));
 }
 
 /** No write of a term before `openTerm` can still be applied. */
@@ -53,13 +36,9 @@ function outcomeTextsOf(
   writes: readonly Required<SentWrite>[],
   openTerm: Term,
 ): readonly string[] {
-  const { appliedIndex, appliedTerm } = member.replica.stateMachine;
-  assert(
-    openTerm <= appliedTerm + 1,
-    "an entry of a term to be applied before its writes count as not executed",
-  );
+  const { appliedIndex } = member.replica.stateMachine;
   const { kept } = member.blocked;
-  const outcomes = kept.outcomesOf(gatewayId, writes, Math.max(appliedTerm, openTerm)).map((outcome, at) => {
+  const outcomes = kept.outcomesOf(gatewayId, writes, openTerm).map((outcome, at) => {
     const waiter = kept.restoredWaiter(writes[at]!.waiterId);
     const isOwn = waiter !== undefined && users.user(waiter.user || defaultUserName) !== null;
     return isOwn && outcome === outcomeMarks.unknown ? waiter.outcome : outcome;

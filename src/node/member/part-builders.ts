@@ -23,6 +23,7 @@ import { Compactor } from "../snapshots/compactor.ts";
 import { SnapshotExchange } from "../snapshots/snapshot-exchange.ts";
 import { Tiering } from "../tier/tiering.ts";
 import { unusedTierBytesOf } from "../space/entry-allowance.ts";
+import { fenceWrites } from "./write-fence.ts";
 
 /** The first request id is drawn below this, which leaves enough ids for the lifetime of a process. */
 const requestIdsMax = 2 ** 48;
@@ -78,15 +79,17 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     argsOfWaiter: (waiterId) => member.replica.stateMachine.argsOfWaiter(waiterId),
     keep: (origin, encoded) => member.blocked.kept.keep(origin, encoded),
     keepDropped: (origin, rest) => member.blocked.kept.keepDropped(origin, rest),
-    outcomesOf(from, writes) {
-      const { appliedIndex, appliedTerm } = member.replica.stateMachine;
-      const term = member.rules.tracesForwardedWrites ? member.raft.currentTerm : 0;
-      return [
-        String(term),
-        String(appliedIndex),
-        ...member.blocked.kept.outcomesOf(from, writes, appliedTerm),
-        ...(member.hasCurrentLeader ? [] : [leaderlessMark]),
-      ];
+    findOutcomes(session, writes, done) {
+      const { blocked, raft, replica, sharding } = member;
+      const closeOtherLinks = (): void => sharding.proxy.links.closeOtherSessions(session);
+      fenceWrites(member, writes, closeOtherLinks, (openTerm) =>
+        done([
+          String(member.rules.tracesForwardedWrites ? raft.currentTerm : 0),
+          String(replica.stateMachine.appliedIndex),
+          ...blocked.kept.outcomesOf(session.from, writes, openTerm),
+          ...(member.hasCurrentLeader ? [] : [leaderlessMark]),
+        ]),
+      );
     },
     writeRefusal: (request) => member.writeRefusal(request),
     readRefusal: (request) => member.sharding.readRefusal(request),

@@ -2,6 +2,7 @@
 // for this node's clients are requeued, and the commands that block in it are ended. The sender of a forwarded pop requeues by itself.
 
 import { returnedId } from "../../engine/call.ts";
+import { blockingPopOf } from "../../engine/requests/blocking-pop.ts";
 import { endAnswered, handBack } from "../../engine/requests/open-requests.ts";
 import type { Request } from "../../engine/requests/request.ts";
 import type { LogIndex, Term } from "../../raft/types.ts";
@@ -31,8 +32,8 @@ export class GivenUpEntry implements BodyListener {
       .filter(({ isWrite }) => isWrite)
       .map((request) => {
         if (needsOutcome(request)) return request;
-        const isOwnPop = request.origin === null && request.command.requeue !== undefined;
-        return isOwnPop ? blocked.standInFor(request) : null;
+        const pop = request.origin === null ? blockingPopOf(request) : null;
+        return pop === null ? null : blocked.standInFor(pop);
       });
   }
 

@@ -3,6 +3,7 @@
 
 import { assert } from "../../base/assert.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
+import type { BlockingPop } from "../../engine/requests/blocking-pop.ts";
 import { ownWrite } from "../../engine/requests/own-call.ts";
 import { integerReply } from "../../engine/slots/encoded-replies.ts";
 import { isUndoablePop, timeoutMsOf } from "../../engine/requests/call-timeout.ts";
@@ -28,8 +29,6 @@ export interface Enders {
 interface Waiting {
   isWaiting(waiterId: number): boolean;
 }
-
-type PopCall = Pick<Request, "args" | "command" | "dbIndex">;
 
 /** All operations on one request are O(1): thousands of clients that wait may go at once. */
 export class BlockedRequests implements WaitingAnswers {
@@ -181,12 +180,12 @@ export class BlockedRequests implements WaitingAnswers {
   }
 
   /** Requeues what a waiter gets whose client does not wait any more. */
-  watch(waiterId: number, call: PopCall): void {
+  watch(waiterId: number, call: BlockingPop): void {
     this.add(waiterId, this.standInFor(call));
   }
 
   /** An open request in the place of a pop whose client does not wait any more. The elements in its reply are requeued. */
-  standInFor({ args, command, dbIndex }: PopCall): Request {
+  standInFor({ args, command, dbIndex }: BlockingPop): Request {
     const answered = (encoded: Uint8Array): void => this.unheard.add(request, encoded);
     const requester = new AdoptedWait(2, answered, () => undefined, true);
     const request = new Request(requester, command, args, dbIndex, true);

@@ -270,6 +270,7 @@ export class Client {
       notifications: [],
       endedMs: Infinity,
       hasLeft: false,
+      socket: this.#socket,
     };
     connections.push(this.#connection);
     // A kernel resets a closed connection when more bytes arrive.

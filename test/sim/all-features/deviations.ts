@@ -206,7 +206,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "message",
     cause:
-      "At that command, its node or gateway has no leader, or cannot catch up with it within half of `election-timeout`. For notifications, the same holds for all nodes of another shard.",
+      "At that command, its node or gateway has no leader, or cannot catch up with it within half of `election-timeout`. Or no node of another shard tells its notifications within that time.",
     holds: ({ had, hasWaited, operation }) =>
       (hasWaited || operation.lacksLeader) && ["server", "loss", "lossy", "memory"].some((kind) => had(kind)),
   },
@@ -248,7 +248,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "lost element",
     cause:
-      "The client is told that the outcome is unknown. Its node has lost the leader's reply and gets that entry only in a snapshot, or loses its link again while it puts the element back.",
+      "The client's node has lost the leader's reply, and then gets that entry only in a snapshot, or loses its link to its own leader again while it puts the element back. The client has been told that the outcome is unknown.",
     holds: ({ connection, had, operation }) =>
       hasUnknownOutcome(operation) && had("snapshot", connection.target) && !had("loss", connection.target),
   },
@@ -421,6 +421,8 @@ export class Causes {
       operation?.reply === null && !connection.hasLeft && losses.length === 0 && !isClosedByOperator;
     // A client that has got TIMEOUT has not gone, so its element is put back unless its process dies.
     const isStillThere = operation?.reply != null && losses.length === 0;
+    // A node or gateway that has sent nothing to a client that has gone knows that, and puts the element back.
+    const isUnsent = connection.hasLeft && connection.socket?.hasReadAll === true && losses.length === 0;
     const scene: Scene = {
       operation,
       connection,
@@ -429,7 +431,7 @@ export class Causes {
       had: (kind, host) => this.had(kind, [fromMs, toMs], host),
       isPatient: this.#times.isPatient,
       isLossUnnoticed:
-        fromMs <= noticedMs && !isStillThere && !(connection.hasEndedInput === true && isSpared),
+        fromMs <= noticedMs && !isStillThere && !isUnsent && !(connection.hasEndedInput === true && isSpared),
       wasUserDeleted,
       hasTransferred,
       hasWaited: toMs - fromMs >= this.#times.catchUpMs,

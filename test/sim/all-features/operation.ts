@@ -52,6 +52,8 @@ export interface Connection {
   endedMs: number;
   /** The client has ended it. */
   hasLeft: boolean;
+  /** A real socket does not tell whether bytes have arrived after its end. */
+  readonly socket?: { readonly hasReadAll?: boolean };
   /** The client has ended only its input, and reads on. */
   hasEndedInput?: boolean;
 }

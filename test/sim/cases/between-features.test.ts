@@ -502,7 +502,7 @@ test.each([
   ["in a transaction that another shard decides", "{a}none {b}jobs", 1],
   ["in one entry of its own leader", "{a}jobs {b}none", 0],
   ["in a transaction that its own leader decides", "{b}none {a}jobs", 0],
-])("a pop on two shards gets the element that it has taken %s, after a long cut", (_, keys, at) => {
+])("a pop on two shards does not lose the element that it has taken %s during a long cut", (_, keys, at) => {
   const { world, whole, leader, network } = worldOf(impatient);
   const { machines } = world.shards[at];
   const key = keys.split(" ").find((each) => each.endsWith("jobs"));
@@ -524,8 +524,39 @@ test.each([
     expect(world.talk(other).ask("MSET {a}x 1 {b}x 1")).toEqual(["OK"]);
   }
   expect(world.talk(other).ask(`LLEN ${key}`)).toEqual(["1"]);
-  expect(worker.takeReplies()).toEqual([]);
   for (const heal of heals) heal();
-  expect(worker.ask()).toEqual([`[${key}, one]`]);
-  expect(worker.ask(`LRANGE ${key} 0 -1`)).toEqual(["[two]"]);
+  whole.run(3000);
+  const [reply, rest] = worker.ask(`LRANGE ${key} 0 -1`);
+  expect([reply.replace(/^-TIMEOUT .*/, "timeout"), rest]).toEqual(
+    entryCount === 1 ? ["timeout", "[one, two]"] : [`[${key}, one]`, "[two]"],
+  );
+});
+
+test("an element is requeued on another shard that is heard again long after its client has left", () => {
+  const { world, whole, leader, network } = worldOf(impatient);
+  const operator = world.talk(world.shards[1].leader);
+  const worker = whole.connect(leader.name);
+  worker.send(["BLPOP", "{b}jobs", "0"], () => undefined);
+  whole.run(100);
+  const heals = world.shards[1].machines.map(({ name }) => network.cut(name, leader.name));
+  expect(operator.ask("RPUSH {b}jobs one", "LLEN {b}jobs")).toEqual(["1", "0"]);
+  whole.run(100);
+  worker.close();
+  whole.run(12_000);
+  for (const heal of heals) heal();
+  whole.run(3000);
+  expect(operator.ask("LRANGE {b}jobs 0 -1")).toEqual(["[one]"]);
+});
+
+test("a write that is lost on its way to another shard is sent again, although that shard's leader stays", () => {
+  const { world, whole, leader, network } = worldOf({ shards: 2 });
+  const remote = world.shards[1].leader;
+  const client = world.talk(leader, "INCR {b}count");
+  const heal = network.cut(leader.name, remote.name);
+  client.send("INCR {b}count");
+  whole.run(10);
+  while (network.breakOne(new Set([leader.name, remote.name])));
+  heal();
+  expect(client.ask("GET {b}count")).toEqual(["2", "2"]);
+  expect(world.shards[1].leader).toBe(remote);
 });

@@ -34,6 +34,8 @@ export class VirtualClient {
   listener: Answer | null = null;
   /** If set, it is called when bytes arrive after `close`. */
   onLateBytes: (() => void) | null = null;
+  /** It has never stopped reading, and no bytes have arrived after `close`. */
+  hasReadAll = true;
   /** How many bytes of requests it has been given. */
   requestBytes = 0;
 
@@ -96,6 +98,7 @@ export class VirtualClient {
   stopReading(): () => void {
     const connection = this.#connection;
     connection?.setReading(false);
+    this.hasReadAll = false;
     return () => connection?.setReading(true);
   }
 
@@ -124,6 +127,7 @@ export class VirtualClient {
   }
 
   #received(chunk: Uint8Array): void {
+    this.hasReadAll &&= !this.#isOver;
     if (this.#isOver) return this.onLateBytes?.();
     this.#parser.push(new Uint8Array(chunk));
     for (let reply = this.#parser.next(); reply !== null && !this.#isOver; reply = this.#parser.next()) {

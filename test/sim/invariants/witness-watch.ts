@@ -40,7 +40,17 @@ export class WitnessWatch {
     const { log } = member.replica;
     const neededBytes = log.sizeBytesAfter(index) + this.#entryBytes.get(index)!;
     if (neededBytes > this.#limitBytes || clockMs < this.#shortUntilMs) return;
-    const lacking = member.members.find(
+    // A witness that is behind still lists a node that has been removed, and has put its files aside.
+    const newer = [...cluster.nodes.values()]
+      .map((node) => node.member.raft)
+      .filter(
+        ({ commitIndex, membershipIndex }) =>
+          membershipIndex > member.raft.membershipIndex && membershipIndex <= commitIndex,
+      );
+    const members = member.members.filter(({ id }) =>
+      newer.every(({ membership }) => membership.members.some((each) => each.id === id)),
+    );
+    const lacking = members.find(
       ({ id, isWitness, voting }) => voting && !isWitness && !cluster.isOnDisk(id, index, log.termAt(index)),
     );
     if (lacking === undefined) return;

@@ -11,6 +11,7 @@ import type { LogIndex, NodeId } from "../raft/types.ts";
 import { ReplyBuffer } from "../resp/reply-buffer.ts";
 import type { Reply } from "../resp/reply.ts";
 import { errorOfSingleRedis } from "../resp/unavailability.ts";
+import { RecentReplies } from "../shard-state/recent-replies.ts";
 import { waitingCallBytes } from "./waiting-call.ts";
 
 /** The question on a link between shards: `raft.outcomes { request-id term index } …`. It is no command of clients. */
@@ -55,10 +56,13 @@ interface Chunk {
   readonly index: LogIndex;
 }
 
-/** Only writes that were under way when a leader was lost are asked for, and those are the latest. */
+/** Only writes that were under way when a link was lost are asked for, and those are the latest of their sender. */
 const sizeBytesMax = 8 * 1024 * 1024;
 /** No larger reply is kept. */
 export const keptBytesMax: number = sizeBytesMax;
+/** While a sender is cut off, the others go on. So many of its last outcomes are kept longer, within a size of their own. */
+const lastCountMax = 1000;
+const lastBytesMax = 4 * 1024 * 1024;
 const chunkBytesMax = 128 * 1024;
 const chunkOverheadBytes = 256;
 const idBytes = 24;
@@ -83,6 +87,11 @@ export function isFromSender(origin: NodeId, from: NodeId): boolean {
   return isOfOtherShard(origin) && senderOf(origin) === from % senderCount;
 }
 
+/** Whether one process has given out both request ids. */
+export function areOfOneSender(id: number, otherId: number): boolean {
+  return Math.abs(id - otherId) < idsPerSender;
+}
+
 /** Whether `originInOtherShard` has made it. */
 export function isOfOtherShard(origin: NodeId): boolean {
   return origin >= otherShardOrigin;
@@ -100,6 +109,10 @@ export class KeptReplies {
   /** Oldest first. */
   readonly #chunks: Chunk[] = [];
   #sizeBytes = 0;
+  /** By sender, how many outcomes those have. */
+  readonly #counts = new Map<number, number>();
+  /** By `lastNameOf`, outcomes from dropped chunks. */
+  readonly #last = new RecentReplies(lastBytesMax);
   #senders: number[] = [];
   #ids: number[] = [];
   #ends: number[] = [];
@@ -201,8 +214,10 @@ export class KeptReplies {
   outcomesOf(from: NodeId, writes: readonly SentWrite[], appliedTerm: number): string[] {
     if (writes.length === 0) return [];
     this.#seal();
-    const found = new Map<number, string | null>(writes.map(({ requestId }) => [requestId, null]));
     const sender = from % senderCount;
+    const found = new Map(
+      writes.map(({ requestId }) => [requestId, this.#last.get(lastNameOf(sender, requestId))?.[0] ?? null]),
+    );
     for (const { origin } of this.#waiting.values())
       if (senderOf(origin.node) === sender && found.has(origin.requestId))
         found.set(origin.requestId, outcomeMarks.unknown);
@@ -262,10 +277,13 @@ export class KeptReplies {
     const chunk = { ...content, index: this.currentIndex() };
     this.#chunks.push(chunk);
     this.#sizeBytes += sizeOf(chunk);
+    this.#count(chunk, 1);
     while (this.#sizeBytes > sizeBytesMax) {
       const oldest = this.#chunks.shift()!;
       this.#sizeBytes -= sizeOf(oldest);
       this.#droppedIndex = oldest.index;
+      this.#count(oldest, -1);
+      this.#keepLast(oldest);
       // Senders come and go, and their ids must not be kept forever.
       if (this.#droppedIds.size >= sendersMax) {
         this.#droppedIds.clear();
@@ -275,6 +293,31 @@ export class KeptReplies {
         if (id > this.#highestDropped(id)) this.#droppedIds.set(Math.floor(id / idsPerSender), id);
     }
   }
+
+  #count({ senders }: Chunk, change: 1 | -1): void {
+    for (let at = 0, end = 0; at < senders.length; at = end) {
+      const sender = senders[at]!;
+      while (senders[end] === sender) end++;
+      const count = (this.#counts.get(sender) ?? 0) + change * (end - at);
+      if (count > 0) this.#counts.set(sender, count);
+      else this.#counts.delete(sender);
+    }
+  }
+
+  /** Large replies are left out, because a few would displace all others. */
+  #keepLast({ bytes, ends, ids, mark, senders }: Chunk): void {
+    for (let at = 0, isQuiet = false; at < senders.length; at++) {
+      const sender = senders[at]!;
+      if (sender !== senders[at - 1]) isQuiet = (this.#counts.get(sender) ?? 0) < lastCountMax;
+      const reply = isQuiet ? bytes.subarray(ends[at - 1] ?? 0, ends[at]) : null;
+      if (reply !== null && reply.length > 0 && reply.length <= chunkBytesMax)
+        this.#last.add(lastNameOf(sender, ids[at]!), [mark + byteStringOf(reply)]);
+    }
+  }
+}
+
+function lastNameOf(sender: number, requestId: number): string {
+  return `${sender} ${requestId}`;
 }
 
 function sizeOf({ ids, bytes }: Chunk): number {

@@ -25,7 +25,9 @@ import {
 import { errorFor, errors } from "../resp/errors.ts";
 import { ReplyBuffer } from "../resp/reply-buffer.ts";
 import { obstacleTo, mustWait, submit } from "../engine/requests/leader-admission.ts";
+import { callIdsFrom } from "./link-calls.ts";
 import {
+  areOfOneSender,
   isOfOtherShard,
   isUnknownOutcome,
   keptBytesMax,
@@ -70,7 +72,7 @@ export class ProxyTarget {
   receive(session: TargetSession, items: FrameItems<ProxyRequestItem>): void {
     const clients = this.#clientsOf(session);
     items.forEach((item) => {
-      if (item.kind === "request") clients.clientOf(item.clientId).take(item);
+      if (item.kind === "request") clients.take(item);
       else if (item.kind === "clientClosed") clients.close(item.clientId);
       else clients.replyReceived(item.clientId);
     });
@@ -81,6 +83,12 @@ export class ProxyTarget {
     if (session.gateway !== undefined) this.gatewayLostMs = this.#options.monotonicMs();
     this.#sessions.get(session)?.closeAll();
     this.#sessions.delete(session);
+  }
+
+  /** Whether the process that has sent `write` may be at the other end of the session. Nodes of different shards can have the same id. */
+  mayHaveSent(session: TargetSession, { requestId }: SentWrite): boolean {
+    const { seenId = null } = this.#sessions.get(session) ?? {};
+    return seenId === null || areOfOneSender(seenId, requestId);
   }
 
   /** How many stand-ins the session has. */
@@ -149,6 +157,8 @@ export class ProxyTarget {
 
 /** The clients of one follower. */
 class SessionClients {
+  /** The last id of a command that the session has carried or asked about. */
+  seenId: number | null = null;
   readonly #session: TargetSession;
   readonly #options: ProxyTargetOptions;
   readonly #clients = new Map<number, ProxiedClient>();
@@ -162,7 +172,17 @@ class SessionClients {
     return this.#clients.size;
   }
 
-  clientOf(clientId: number): ProxiedClient {
+  take(item: ProxyRequest): void {
+    const { clientId, requestId } = item;
+    if (requestId < callIdsFrom) this.seenId = requestId;
+    else {
+      const [name, askedId] = stringsOf(item.args);
+      if (name === outcomesWord && askedId !== undefined) this.seenId = Number(askedId);
+    }
+    this.#clientOf(clientId).take(item);
+  }
+
+  #clientOf(clientId: number): ProxiedClient {
     let client = this.#clients.get(clientId);
     if (client === undefined) {
       client = new ProxiedClient(this.#options, this.#session, clientId);

@@ -199,10 +199,10 @@ export class RemoteShardLinks {
     return session.link;
   }
 
-  /** Ends the other links that the node behind `kept` has opened. */
-  closeOtherSessions(kept: ProxySession): void {
+  /** Ends the other links from nodes with the id of the one behind `kept`, as far as they are chosen. */
+  closeOtherSessions(kept: ProxySession, isChosen: (other: ProxySession) => boolean): void {
     for (const other of [...this.#sessions])
-      if (other !== kept && other.from === kept.from)
+      if (other !== kept && other.from === kept.from && isChosen(other))
         other.link.close("the other node has given up this link");
   }
 

@@ -1,11 +1,12 @@
-// The replies of ended parts of cross-shard transactions, for a coordinator that asks again. They are no replicated state.
+// Replies that a replica keeps for a sender that asks again, such as those of the parts of a cross-shard transaction. They are no
+// replicated state.
 
 const overheadBytes = 200;
 
 /** Beyond its size, the oldest are dropped. */
 export class RecentReplies {
   readonly #bytesMax: number;
-  /** By the id of the transaction, oldest first. */
+  /** Oldest first. */
   readonly #replies = new Map<string, readonly string[]>();
   #sizeBytes = 0;
 
@@ -18,8 +19,9 @@ export class RecentReplies {
   }
 
   add(id: string, replies: readonly string[]): void {
-    // They would displace the replies of all other parts, and then be dropped too.
+    // They would displace all others, and then be dropped too.
     if (bytesOf(replies) > this.#bytesMax) return;
+    this.delete(id);
     this.#replies.set(id, replies);
     this.#sizeBytes += bytesOf(replies);
     for (const oldest of this.#replies.keys()) {

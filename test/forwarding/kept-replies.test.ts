@@ -57,3 +57,15 @@ test("a write of another node with the same request id is a different write", ()
   run(kept, 1, "a");
   expect(kept.outcomesOf(sender + 1, [{ requestId: 1, term: 3, index: 10 }], 4)).toEqual(["n"]);
 });
+
+test("the last replies of a sender that has been cut off outlast those of a busy one", () => {
+  const kept = new KeptReplies();
+  run(kept, 1, "element");
+  const busy = originInOtherShard(sender + 1, 2);
+  for (let requestId = 1; requestId <= 20_000; requestId++) {
+    kept.begin(busy).bulk("x".repeat(1000));
+    kept.end({ node: busy, requestId }, 0);
+  }
+  expect(outcome(kept, 1)).toBe("x$7\r\nelement\r\n");
+  expect(kept.outcomesOf(sender + 1, [{ requestId: 1, term: 3, index: 10 }], 4)).toEqual(["?"]);
+});

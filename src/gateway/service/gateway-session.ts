@@ -322,7 +322,7 @@ export class GatewaySession implements TargetSession {
       case outcomesWord: {
         const closeOtherLinks = (): void => this.#environment.closeOthers(this);
         return askOutcomes(
-          { member, gatewayId: this.from, users: this.users, closeOtherLinks },
+          { member, link: this, gatewayId: this.from, users: this.users, closeOtherLinks },
           words,
           answer,
         );

@@ -2,16 +2,15 @@
 
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { ClusterMember } from "../../node/member/cluster-member.ts";
-import { fenceWrites } from "../../node/member/write-fence.ts";
+import { type FenceAsker, fenceWrites } from "../../node/member/write-fence.ts";
 import { leaderlessMark, outcomeMarks, type SentWrite } from "../../forwarding/kept-replies.ts";
 import type { Term } from "../../raft/types.ts";
 import type { ProvenUsers } from "./proven-users.ts";
 
-export interface OutcomesAsker {
+export interface OutcomesAsker extends FenceAsker {
   readonly member: ClusterMember;
   readonly gatewayId: number;
   readonly users: Pick<ProvenUsers, "hasRecentUser" | "user">;
-  readonly closeOtherLinks: () => void;
 }
 
 /** `words` are four numbers for each write. `done` gets the texts that `LostWrites` expects. */
@@ -20,14 +19,14 @@ export function askOutcomes(
   words: readonly string[],
   done: (texts: readonly string[]) => void,
 ): void {
-  const { closeOtherLinks, member, users } = asker;
+  const { member, users } = asker;
   const writes: Required<SentWrite>[] = [];
   for (let at = 0; at + 3 < words.length; at += 4) {
     const [requestId = 0, term = 0, index = 0, waiterId = 0] = words.slice(at, at + 4).map(Number);
     writes.push({ requestId, term, index, waiterId });
   }
   const fenced = users.hasRecentUser ? writes : [];
-  fenceWrites(member, fenced, closeOtherLinks, (openTerm) => done(outcomeTextsOf(asker, writes, openTerm)));
+  fenceWrites(member, fenced, asker, (openTerm) => done(outcomeTextsOf(asker, writes, openTerm)));
 }
 
 /** No write of a term before `openTerm` can still be applied. */

@@ -81,8 +81,11 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     keepDropped: (origin, rest) => member.blocked.kept.keepDropped(origin, rest),
     findOutcomes(session, writes, done) {
       const { blocked, raft, replica, sharding } = member;
-      const closeOtherLinks = (): void => sharding.proxy.links.closeOtherSessions(session);
-      fenceWrites(member, writes, closeOtherLinks, (openTerm) =>
+      const closeOtherLinks = (): void =>
+        sharding.proxy.links.closeOtherSessions(session, (other) =>
+          member.proxyTarget.mayHaveSent(other, writes[0]!),
+        );
+      fenceWrites(member, writes, { link: session, closeOtherLinks }, (openTerm) =>
         done([
           String(member.rules.tracesForwardedWrites ? raft.currentTerm : 0),
           String(replica.stateMachine.appliedIndex),

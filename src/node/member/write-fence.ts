@@ -15,11 +15,20 @@ import type { ClusterMember } from "./cluster-member.ts";
 const barrier = [unblockCommand.name, "0", "drop"];
 const integerMark = ":".charCodeAt(0);
 
+/** Who asks for the outcomes. */
+export interface FenceAsker {
+  readonly link: object;
+  readonly closeOtherLinks: () => void;
+}
+
+/** By link, the writes of its last fence. A sender may go on asking for an outcome that this node does not know. */
+const lastFences = new WeakMap<object, ReadonlySet<number>>();
+
 /** `done` gets the lowest term whose writes from that sender may still be applied. It is not called if the member stops. */
 export function fenceWrites(
   member: ClusterMember,
   writes: readonly SentWrite[],
-  closeOtherLinks: () => void,
+  { closeOtherLinks, link }: FenceAsker,
   done: (openTerm: Term) => void,
 ): void {
   const { raft, replica } = member;
@@ -32,10 +41,14 @@ export function fenceWrites(
     );
     if (!member.isStopped) done(isFenced ? term + 1 : appliedTerm);
   };
-  if (member.disposition !== "serve" || !writes.some((write) => write.term === term)) return end(false);
+  const ids = new Set(writes.filter((write) => write.term === term).map(({ requestId }) => requestId));
+  if (member.disposition !== "serve" || ids.size === 0) return end(false);
+  if (lastFences.get(link)?.isSupersetOf(ids) === true) return end(true);
   closeOtherLinks();
-  const request = ownWrite(unblockCommand, barrier, (reply) =>
-    end(reply?.[0] === integerMark && raft.currentTerm === term),
-  );
+  const request = ownWrite(unblockCommand, barrier, (reply) => {
+    const isFenced = reply?.[0] === integerMark && raft.currentTerm === term;
+    if (isFenced) lastFences.set(link, ids);
+    end(isFenced);
+  });
   if (member.writeRefusal(request) !== null || !replica.submitWrite(request)) end(false);
 }

@@ -35,9 +35,6 @@ export interface ReplyLimits {
 
 export const defaultReplyLimits: ReplyLimits = { maxDepth: 64, maxReplyBytes: 64 * 1024 * 1024 };
 
-/** A simple string, an error, a number or a header. */
-const lineBytesMax = 64 * 1024;
-const lineRule: LineRule = { terminator: 0x0a, dropAfter: 0, bytesMax: lineBytesMax, zeroHides: false };
 /** The shortest element is `_` CR LF. */
 const elementBytesMin = 3;
 const verbatimFormatBytes = 3;
@@ -63,6 +60,8 @@ interface OpenBulk {
  */
 export class ReplyParser {
   readonly #limits: ReplyLimits;
+  /** A line can be as long as a reply: errors and the lines of MONITOR repeat a client's arguments. */
+  readonly #lineRule: LineRule;
   readonly #input = new ByteInput();
   #error: string | null = null;
   #open: OpenAggregate[] = [];
@@ -72,6 +71,7 @@ export class ReplyParser {
 
   constructor(limits: ReplyLimits = defaultReplyLimits) {
     this.#limits = limits;
+    this.#lineRule = { terminator: 0x0a, dropAfter: 0, bytesMax: limits.maxReplyBytes, zeroHides: false };
   }
 
   /** Says what was wrong with the bytes, once `next` has come to it; null as long as all is well. */
@@ -115,8 +115,8 @@ export class ReplyParser {
   /** A value that holds no others; or `opened`: an aggregate's header; or `cut`: more bytes are needed, or an error. */
   #readElement(): ReplyValue | "opened" | "cut" {
     if (this.#bulk !== null) return this.#readBulk(this.#bulk);
-    const line = this.#input.readLine(lineRule);
-    if (line === null) return this.#input.lineTooLong ? this.#fail("a line longer than 64 kB") : "cut";
+    const line = this.#input.readLine(this.#lineRule);
+    if (line === null) return this.#input.lineTooLong ? this.#fail("a reply longer than allowed") : "cut";
     if (line.charCodeAt(line.length - 1) !== 0x0d) return this.#fail("a line that does not end in CR LF");
     const type = line[0] ?? "";
     const rest = line.slice(1, -1);

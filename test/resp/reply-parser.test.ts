@@ -104,7 +104,6 @@ const mistakes: readonly [string, string][] = [
   ["$99999999999\r\n", "a reply longer than allowed"],
   ["*99999999\r\n", "a reply longer than allowed"],
   ["*1\r\n".repeat(65), "a reply nested deeper than allowed"],
-  [`+${"x".repeat(70_000)}`, "a line longer than 64 kB"],
 ];
 
 describe("ReplyParser", () => {
@@ -252,3 +251,11 @@ function doubleText(value: number): string {
   reply.double(value);
   return byteStringOf(reply.takeAll()).slice(1, -2);
 }
+
+test("a line may be as long as a reply, and no longer", () => {
+  const text = "x".repeat(70_000);
+  const parser = new ReplyParser({ maxDepth: 1, maxReplyBytes: 100_000 });
+  parser.push(Buffer.from(`+${text}\r\n+${text}${text}`));
+  expect([parser.next(), parser.next()]).toEqual([{ kind: "simple", text }, null]);
+  expect(parser.error).toEndWith("a reply longer than allowed");
+});

@@ -20,6 +20,7 @@ import { type Connection, errorOf, type Operation, signaturesOf, timeoutMsOf } f
  *   maxmemory     `maxmemory` is set, and no key may be evicted
  *   eviction      `maxmemory` is set with a policy that evicts
  *   no cluster    the node has lost its disk, and has not joined again
+ *   removed       the node has learned that it is no member any more
  *   revocation    the clients' user is deleted
  *   pause         CLIENT PAUSE is in force on the process
  *   client limit  `maxclients` or a limit for the buffers of clients is low on the process
@@ -41,6 +42,7 @@ export type CauseKind =
   | "maxmemory"
   | "eviction"
   | "no cluster"
+  | "removed"
   | "revocation"
   | "pause"
   | "client limit"
@@ -268,7 +270,9 @@ const asInRedis: readonly Row[] = [
     holds: ({ connection, had, isOnGateway, operation }) =>
       operation.calls[0][0] === "WAIT" &&
       !isOnGateway &&
-      (had("no cluster", connection.target) || (had("cluster mode") && had("server"))),
+      (had("no cluster", connection.target) ||
+        had("removed", connection.target) ||
+        (had("cluster mode") && had("server"))),
   },
   {
     deviation: "error",

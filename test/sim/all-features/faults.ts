@@ -124,6 +124,8 @@ export class Faults {
       if (restoredIndex !== before.restoredIndex) forgot(machine);
       if (member === null) now.joined ??= beginCause(context, "no cluster", [machine]);
       else now.joined = void now.joined?.();
+      if (member?.raft.isRemoved === true) now.left ??= beginCause(context, "removed", [machine]);
+      else now.left = void now.left?.();
       if (!leading) now.end?.();
       if (leading !== before.leading)
         now.end = leading && shards.length === 1 ? beginCause(context, "leading", [machine]) : undefined;

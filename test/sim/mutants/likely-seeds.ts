@@ -37,7 +37,7 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   "former-member-bootstraps": 14,
   "future-time-looks-healthy": 4,
   "gateway-keeps-small-packet-link": 17,
-  "gateway-resends-unasked": 2,
+  "gateway-resends-unasked": 4,
   "gateway-serves-revoked-user": 60,
   "gateway-skips-messages": 2,
   "go-on-after-failed-sync": 9,

@@ -11,7 +11,7 @@ import type { LogIndex, NodeId } from "../raft/types.ts";
 import { ReplyBuffer } from "../resp/reply-buffer.ts";
 import type { Reply } from "../resp/reply.ts";
 import { errorOfSingleRedis } from "../resp/unavailability.ts";
-import { RecentReplies } from "../shard-state/recent-replies.ts";
+import { type Chunk, idsPerSender, LastOutcomes } from "./last-outcomes.ts";
 import { waitingCallBytes } from "./waiting-call.ts";
 
 /** The question on a link between shards: `raft.outcomes { request-id term index } …`. It is no command of clients. */
@@ -44,30 +44,13 @@ interface RestoredWaiter {
   outcome: string;
 }
 
-interface Chunk {
-  /** Of each write, as `senderOf` gives it. */
-  readonly senders: readonly number[];
-  readonly ids: readonly number[];
-  /** Where each outcome ends in `bytes`. An empty one is unknown. */
-  readonly ends: readonly number[];
-  readonly bytes: Uint8Array;
-  readonly mark: string;
-  /** None of its writes is of a later entry. */
-  readonly index: LogIndex;
-}
-
 /** Only writes that were under way when a link was lost are asked for, and those are the latest of their sender. */
 const sizeBytesMax = 8 * 1024 * 1024;
 /** No larger reply is kept. */
 export const keptBytesMax: number = sizeBytesMax;
-/** While a sender is cut off, the others go on. So many of its last outcomes are kept longer, within a size of their own. */
-const lastCountMax = 1000;
-const lastBytesMax = 4 * 1024 * 1024;
 const chunkBytesMax = 128 * 1024;
 const chunkOverheadBytes = 256;
 const idBytes = 24;
-/** A node's request ids ascend from a random start, so ids that differ by less than this are taken to be of one node. */
-const idsPerSender = 2 ** 32;
 const sendersMax = 10_000;
 /** Above all node ids: the lowest origin of a logged write that came from another shard. */
 const otherShardOrigin = 2 ** 31;
@@ -109,10 +92,7 @@ export class KeptReplies {
   /** Oldest first. */
   readonly #chunks: Chunk[] = [];
   #sizeBytes = 0;
-  /** By sender, how many outcomes those have. */
-  readonly #counts = new Map<number, number>();
-  /** By `lastNameOf`, outcomes from dropped chunks. */
-  readonly #last = new RecentReplies(lastBytesMax);
+  readonly #last = new LastOutcomes();
   #senders: number[] = [];
   #ids: number[] = [];
   #ends: number[] = [];
@@ -215,9 +195,7 @@ export class KeptReplies {
     if (writes.length === 0) return [];
     this.#seal();
     const sender = from % senderCount;
-    const found = new Map(
-      writes.map(({ requestId }) => [requestId, this.#last.get(lastNameOf(sender, requestId))?.[0] ?? null]),
-    );
+    const found = new Map(writes.map(({ requestId }) => [requestId, this.#last.get(sender, requestId)]));
     for (const { origin } of this.#waiting.values())
       if (senderOf(origin.node) === sender && found.has(origin.requestId))
         found.set(origin.requestId, outcomeMarks.unknown);
@@ -277,13 +255,12 @@ export class KeptReplies {
     const chunk = { ...content, index: this.currentIndex() };
     this.#chunks.push(chunk);
     this.#sizeBytes += sizeOf(chunk);
-    this.#count(chunk, 1);
+    this.#last.added(chunk);
     while (this.#sizeBytes > sizeBytesMax) {
       const oldest = this.#chunks.shift()!;
       this.#sizeBytes -= sizeOf(oldest);
       this.#droppedIndex = oldest.index;
-      this.#count(oldest, -1);
-      this.#keepLast(oldest);
+      this.#last.dropped(oldest);
       // Senders come and go, and their ids must not be kept forever.
       if (this.#droppedIds.size >= sendersMax) {
         this.#droppedIds.clear();
@@ -293,31 +270,6 @@ export class KeptReplies {
         if (id > this.#highestDropped(id)) this.#droppedIds.set(Math.floor(id / idsPerSender), id);
     }
   }
-
-  #count({ senders }: Chunk, change: 1 | -1): void {
-    for (let at = 0, end = 0; at < senders.length; at = end) {
-      const sender = senders[at]!;
-      while (senders[end] === sender) end++;
-      const count = (this.#counts.get(sender) ?? 0) + change * (end - at);
-      if (count > 0) this.#counts.set(sender, count);
-      else this.#counts.delete(sender);
-    }
-  }
-
-  /** Large replies are left out, because a few would displace all others. */
-  #keepLast({ bytes, ends, ids, mark, senders }: Chunk): void {
-    for (let at = 0, isQuiet = false; at < senders.length; at++) {
-      const sender = senders[at]!;
-      if (sender !== senders[at - 1]) isQuiet = (this.#counts.get(sender) ?? 0) < lastCountMax;
-      const reply = isQuiet ? bytes.subarray(ends[at - 1] ?? 0, ends[at]) : null;
-      if (reply !== null && reply.length > 0 && reply.length <= chunkBytesMax)
-        this.#last.add(lastNameOf(sender, ids[at]!), [mark + byteStringOf(reply)]);
-    }
-  }
-}
-
-function lastNameOf(sender: number, requestId: number): string {
-  return `${sender} ${requestId}`;
 }
 
 function sizeOf({ ids, bytes }: Chunk): number {

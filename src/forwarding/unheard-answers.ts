@@ -3,6 +3,7 @@
 // whether the reply was sent. A reply that was sent is never requeued, whether it arrives or not, so no element is delivered twice.
 
 import { byteStringOf } from "../base/byte-strings.ts";
+import type { Logger } from "../base/logger.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
 import { type CallOutcome, isTransient, outcomeOf, unsent } from "../engine/slots/call-outcome.ts";
 import { popArgsWith } from "../engine/slots/pops.ts";
@@ -18,6 +19,7 @@ export interface UnheardAnswersOptions {
   readonly submit: (request: Request) => boolean;
   /** Sends the call to the shard that owns the key by now. False if the key is still this shard's. */
   readonly sendToOwner: (requeued: Requeued, done: (outcome: CallOutcome) => void) => boolean;
+  readonly logger: Pick<Logger, "warning">;
   /** The requester has no further requests. */
   readonly forget: (requester: Requester) => void;
 }
@@ -60,9 +62,13 @@ export class UnheardAnswers {
   }
 
   #submit(requeued: Requeued): void {
-    const { submit, sendToOwner, forget } = this.#options;
+    const { submit, sendToOwner, forget, logger } = this.#options;
     const ended = (outcome: CallOutcome): void => {
       if (isRefusedForNow(outcome)) this.#waiting.push(requeued);
+      else if (outcome.reply.startsWith("-"))
+        logger.warning(
+          `An element that no client has got may not have been requeued: ${outcome.reply.slice(1, -2)}`,
+        );
     };
     if (sendToOwner(requeued, ended)) return;
     const call = new OwnCall((reply) => {

@@ -106,6 +106,7 @@ export class Gateway implements Forwarder {
     });
     this.#home = new HomeCalls({ ...options, links: this.links, remoteShards: () => this.remoteShards });
     this.#unheard = new UnheardAnswers({
+      logger: options.logger,
       mayRequeue: () => true,
       submit: (request) => this.proxy.submit(request, this.proxy.routeFor(request) ?? this.#homeRoute),
       sendToOwner: () => false,

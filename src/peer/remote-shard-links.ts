@@ -199,7 +199,7 @@ export class RemoteShardLinks {
     return session.link;
   }
 
-  /** Ends the other links from nodes with the id of the one behind `kept`, as far as they are chosen. */
+  /** Ends the other links from nodes with the id of the one behind `kept`, if `isChosen` is true for them. */
   closeOtherSessions(kept: ProxySession, isChosen: (other: ProxySession) => boolean): void {
     for (const other of [...this.#sessions])
       if (other !== kept && other.from === kept.from && isChosen(other))

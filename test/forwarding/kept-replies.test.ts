@@ -58,14 +58,13 @@ test("a write of another node with the same request id is a different write", ()
   expect(kept.outcomesOf(sender + 1, [{ requestId: 1, term: 3, index: 10 }], 4)).toEqual(["n"]);
 });
 
-test("the last replies of a sender that has been cut off outlast those of a busy one", () => {
+test.each([
+  ["many small replies", 20_000, 1000],
+  ["few large ones", 2000, 10_000],
+])("the last replies of a sender that is cut off outlast %s to a node with the same id", (_, count, size) => {
   const kept = new KeptReplies();
+  const firstId = 2 ** 40;
   run(kept, 1, "element");
-  const busy = originInOtherShard(sender + 1, 2);
-  for (let requestId = 1; requestId <= 20_000; requestId++) {
-    kept.begin(busy).bulk("x".repeat(1000));
-    kept.end({ node: busy, requestId }, 0);
-  }
-  expect(outcome(kept, 1)).toBe("x$7\r\nelement\r\n");
-  expect(kept.outcomesOf(sender + 1, [{ requestId: 1, term: 3, index: 10 }], 4)).toEqual(["?"]);
+  for (let at = 0; at < count; at++) run(kept, firstId + at, "x".repeat(size));
+  expect([outcome(kept, 1), outcome(kept, firstId)]).toEqual(["x$7\r\nelement\r\n", "?"]);
 });

@@ -13,7 +13,9 @@ class Node {
   isElsewhere = false;
   readonly sentOn: string[] = [];
   canSendOn = true;
+  readonly warnings = [];
   readonly answers = new UnheardAnswers({
+    logger: { warning: (text) => this.warnings.push(text) },
     mayRequeue: () => this.mayRequeue,
     submit: (request) => this.leads && this.submitted.push(request) > 0,
     sendToOwner: ({ args, dbIndex }, done) => {
@@ -72,6 +74,7 @@ describe("UnheardAnswers", () => {
     second?.requester.answered(second);
     node.answers.tick();
     expect(node.submitted.length).toBe(1);
+    expect(node.warnings).toEqual([expect.stringContaining("requeued: TIMEOUT not committed")]);
   });
 
   test.each([

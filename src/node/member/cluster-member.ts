@@ -183,7 +183,7 @@ export class ClusterMember {
     });
     this.copyWaits = new CopyWaits(this.raft, clock);
     this.checkpoint = new IdleCheckpoint({ ...options, raft: this.raft });
-    this.unheard = newUnheardAnswers(this);
+    this.unheard = newUnheardAnswers(this, options);
     this.blocked = new BlockedRequests(this.#logClock, this.unheard);
     const linkOptions = transportOptionsOf(config, formatAddress(identity.address));
     this.relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });

@@ -29,8 +29,9 @@ import { fenceWrites } from "./write-fence.ts";
 const requestIdsMax = 2 ** 48;
 
 /** Requeues elements that were popped for clients which have disconnected. */
-export function newUnheardAnswers(member: ClusterMember): UnheardAnswers {
+export function newUnheardAnswers(member: ClusterMember, { logger }: ClusterMemberOptions): UnheardAnswers {
   return new UnheardAnswers({
+    logger,
     mayRequeue: () => member.rules.requeuesElements,
     submit: (request) => {
       const { leaderId, role, canServe } = member.raft;

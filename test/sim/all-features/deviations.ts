@@ -254,6 +254,14 @@ export const acceptedDeviations: readonly Row[] = [
     holds: ({ connection, had, operation }) =>
       hasUnknownOutcome(operation) && had("snapshot", connection.target) && !had("loss", connection.target),
   },
+  {
+    // A gateway may write only what its clients' users may, or one that is broken into could add elements to any key.
+    deviation: "lost element",
+    cause:
+      "Before the reply has reached the client's gateway, its user was deleted, or has lost its password or that key. The gateway logs a warning.",
+    holds: ({ had, isOnGateway, operation }) =>
+      isOnGateway && hasUnknownOutcome(operation) && had("revocation"),
+  },
 ];
 
 /** Redis does these things too, but the specification does not. The manual's table does not list them. */

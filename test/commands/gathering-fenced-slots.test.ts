@@ -5,6 +5,8 @@ import { keySlot } from "../../src/base/key-slot.ts";
 import { ruleLevels } from "../../src/base/level-rules.ts";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { foundCalls } from "../../src/engine/slots/named-keys.ts";
+import { isLeftBehind } from "../../src/keyspace/fenced-keys.ts";
+import { KeyWatch } from "../../src/server/messaging/key-watch.ts";
 import { Gathering } from "../../src/shard-entries/cross-shard/gathering.ts";
 import { noPins, pinnedSlot, toggled } from "../../src/shard-state/pins.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
@@ -52,4 +54,23 @@ test.each([
   runAll(h, `RAFT.MOVE begin id target ${keySlot("moved")}`, "RAFT.MOVE fence id");
   runAll(h, `RAFT.EVICT ${h.keyspace.revision} moved`);
   expect(h.keyspace.db(0).peekStored("moved") !== undefined).toBe(survives);
+});
+
+test("the copy that a released slot has left behind is evicted without a notification", () => {
+  const h = harnessAt(ruleLevels.sparesFencedKeys, "MSET moved 1 kept 1");
+  const { keyspace } = h;
+  keyspace.shard = Shard.first("home");
+  keyspace.shard.hear({ id: "target", asOf: 1, nodes: [], slots: [] });
+  runAll(h, `RAFT.MOVE begin id target ${keySlot("moved")}`, "RAFT.MOVE fence id", "RAFT.MOVE release id");
+  const evicted = [];
+  keyspace.observer = new KeyWatch({
+    tracking: { keyChanged: () => undefined, writeOf: () => null },
+    buffer: { isRead: false },
+    revision: () => keyspace.revision,
+    eventClasses: () => new Set("Ee"),
+    isLeftBehind: (dbIndex, key) => isLeftBehind(keyspace, dbIndex, key),
+    publish: (_, key) => evicted.push(key),
+  });
+  runAll(h, `RAFT.EVICT ${keyspace.revision} moved kept`);
+  expect([keyspace.db(0).peekStored("moved"), evicted]).toEqual([undefined, ["kept"]]);
 });

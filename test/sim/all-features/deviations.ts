@@ -14,6 +14,7 @@ import { type Connection, errorOf, type Operation, signaturesOf, timeoutMsOf } f
  *   disk          a node is short of disk space
  *   restart       all nodes of a shard restart, without waiting for gateways to catch up
  *   snapshot      the node has installed a snapshot in the place of entries that it has not applied
+ *   successor     one of several shards has a new leader that had just done so
  *   migration     a slot or a prefix is changing its owner
  *   old level     the cluster runs at the previous feature level
  *   clock         the wall clock of a node jumps
@@ -36,6 +37,7 @@ export type CauseKind =
   | "disk"
   | "restart"
   | "snapshot"
+  | "successor"
   | "migration"
   | "old level"
   | "clock"
@@ -196,6 +198,13 @@ export const acceptedDeviations: readonly Row[] = [
     holds: ({ had }) => had("restart"),
   },
   {
+    deviation: "closed connection",
+    cause:
+      "The client has subscribed, and the new leader of another shard lacks messages that it has to relay, because it has just loaded a snapshot.",
+    holds: ({ connection, had }) =>
+      had("successor") && connection.operations.some(({ kind }) => kind === "subscribe"),
+  },
+  {
     deviation: "failed EXEC",
     cause: "A slot has begun to migrate, or a pin has changed, since `WATCH`.",
     holds: ({ had }) => had("migration"),
@@ -258,7 +267,7 @@ export const acceptedDeviations: readonly Row[] = [
     // A gateway may write only what its clients' users may, or one that is broken into could add elements to any key.
     deviation: "lost element",
     cause:
-      "Before the reply has reached the client's gateway, its user was deleted, or has lost its password or that key. The gateway logs a warning.",
+      "Before the reply has reached the client's gateway, the client's user was deleted or disabled, or has lost its password or the permission for that pop. The gateway logs a warning.",
     holds: ({ had, isOnGateway, operation }) =>
       isOnGateway && hasUnknownOutcome(operation) && had("revocation"),
   },

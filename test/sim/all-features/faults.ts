@@ -19,6 +19,7 @@ import {
 } from "./fault-context.ts";
 import { outlastFaults } from "./lasting.ts";
 import { operatorTools } from "./operator-tools.ts";
+import { patienceMs } from "./plan.ts";
 import { type Family, repeatedFaults } from "./repeated-faults.ts";
 import { storm } from "./storm.ts";
 
@@ -122,6 +123,11 @@ export class Faults {
       if (restoredIndex !== before.restoredIndex || (before.leading && !leading))
         beginCause(context, "server", [machine])();
       if (restoredIndex !== before.restoredIndex) forgot(machine);
+      const { nowMs } = whole.time;
+      const isNewLeader = leading && !before.leading && shards.length > 1;
+      // A gateway looks for the messages on all nodes before it closes a connection.
+      if (isNewLeader && forgotAtMs.get(machine) >= nowMs - context.causes.aftermathMs)
+        context.causes.begin("successor", machine.name, nowMs).toMs = nowMs + patienceMs;
       if (member === null) now.joined ??= beginCause(context, "no cluster", [machine]);
       else now.joined = void now.joined?.();
       if (member?.raft.isRemoved === true) now.left ??= beginCause(context, "removed", [machine]);

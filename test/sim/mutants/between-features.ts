@@ -50,6 +50,15 @@ export const betweenFeatures: readonly Mutant[] = [
     find: "request.isDeferred && this.#session.sender.rules.acknowledgesPops",
     replace: "request.isDeferred && request.forwardedId < 0",
   }),
+  ofWorkers(
+    "write-passes-unlogged-read",
+    "a leader runs a write behind a read or an empty pop that it has not logged",
+    {
+      file: "forwarding/proxy-target.ts",
+      find: "found.isWrite && this.#unloggedCount > 0;",
+      replace: "false;",
+    },
+  ),
   ofWorkers("own-invalidation-late", "in a pipeline, a client's own invalidation follows its next reply", {
     file: "server/client/inbox.ts",
     find: "cluster.hasShards || isFollowed",

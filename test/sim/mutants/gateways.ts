@@ -55,11 +55,6 @@ export const gateways: readonly Mutant[] = [
     find: "if (confirmation == null) return",
     replace: "return",
   }),
-  mutant("write-passes-unlogged-read", "a leader runs a write behind a read that it has not logged", {
-    file: "forwarding/proxy-target.ts",
-    find: "found.isWrite && this.#unloggedCount > 0;",
-    replace: "false;",
-  }),
   lasting(
     "timeout-despite-progress",
     "a forwarded read times out again and again while the bytes of its reply arrive",

@@ -111,4 +111,5 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   "witness-drops-early": 2,
   "witness-stays-leader": 19,
   "worker-on-idle-link": 124,
+  "write-passes-unlogged-read": 15,
 };

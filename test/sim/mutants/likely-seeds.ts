@@ -100,7 +100,7 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   "tier-without-checksum": 17,
   "timeout-despite-progress": 15,
   "two-membership-changes": 4,
-  "unsubscribe-passes-message": 6,
+  "unsubscribe-passes-message": 26,
   "vanished-address-kept": 9,
   "vote-for-shorter-log": 7,
   "voter-exits-with-vote": 17,

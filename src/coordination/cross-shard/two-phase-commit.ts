@@ -416,7 +416,7 @@ export class TwoPhaseCommit {
     return outcomeOf(verdict.merge(repliesOf(steps, byShard)));
   }
 
-  /** If the outcome stays unknown, the other shards find it by themselves. Only a pop goes on asking, because its reply has the element. */
+  /** If the outcome stays unknown, the participants ask the home for it. Only a pop retries its COMMIT, because the reply has its element. */
   *#askHome(commit: ShardCall): Task<CallOutcome> {
     const { leaveQueue, session } = this.attempt;
     const answer = yield* ask(session, commit);

@@ -130,12 +130,17 @@ function decide(
     .filter(([shardId]) => shardId !== own)
     .map(([shardId, ending]) => [shardId, endingTexts({ ...ending, ...changes.get(shardId) })] as const);
   if (decision.length > 0) transactions.decisions.set(id, new Map(decision));
-  transactions.keepReplies(id, replies, isBlockingPop(context, part.calls.concat(endings.get(own)!.calls)));
+  transactions.keepReplies(id, replies, isBlockingPop(context, part.calls, endings.get(own)!.calls));
   return { id, replies };
 }
 
-function isBlockingPop({ commands }: DataContext, calls: readonly InnerCall[]): boolean {
-  return calls.length === 1 && foundCalls(commands, calls)[0]?.command.requeue !== undefined;
+function isBlockingPop(
+  { commands }: DataContext,
+  stored: readonly InnerCall[],
+  late: readonly InnerCall[],
+): boolean {
+  if (stored.length + late.length !== 1) return false;
+  return foundCalls(commands, [...stored, ...late])[0]?.command.requeue !== undefined;
 }
 
 function runAtHome(context: DataContext, part: StoredPart, message: Commit): GatheredResult {

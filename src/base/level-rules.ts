@@ -282,7 +282,7 @@ export const ruleLevels = {
   fixesPermissions: 20,
   /** The reads with which a cross-shard write finds out what to do cause no `keymiss` notification. */
   hidesProbes: 20,
-  /** No key of a fenced slot is evicted, and the copy that a released slot has left behind expires or is evicted without a notification. */
+  /** No key of a fenced slot is evicted, and a key that expires or is evicted while its slot changes owners has one notification. */
   sparesFencedKeys: 20,
   /** A follower's acknowledgements tell whether its values can move to a tier. */
   reportsTier: 20,

@@ -40,8 +40,10 @@ export class ChangeEvent {
   createdAs: ValueType | null = null;
   /** The field of a hash whose expiry is the change. */
   expiredField: string | null = null;
-  /** The expiry or eviction of a key that an incoming slot migration has staged. Its source shard reports that to clients. */
+  /** The expiry or eviction of a key that an incoming slot migration has staged. Clients hear of it later, if at all. */
   isStaged = false;
+  /** The change gets no notification now, because its slot changes owners. Set by held-notifications.ts. */
+  isWithheld = false;
   /** Of the key before the change; meaningless for one that is created. */
   oldVersion = 0;
   sequence = 0;
@@ -60,7 +62,7 @@ export interface ChangeSubscriber {
 }
 
 /** The order of the calls. Indexes and clients belong to one node. The others build replicated state, so their order is fixed. */
-const roles = ["indexes", "feeds", "migrations", "waiters", "clients", "effects"] as const;
+const roles = ["indexes", "feeds", "migrations", "held", "waiters", "clients", "effects"] as const;
 
 export type SubscriberRole = (typeof roles)[number];
 

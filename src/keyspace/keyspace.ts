@@ -25,6 +25,7 @@ import { type DefinitionVersions, isShared } from "./definition-versions.ts";
 import { Feeds } from "./feeds/feeds.ts";
 import { RemoteSubscribers } from "./remote-subscribers.ts";
 import { KeyspaceCounters } from "./keyspace-counters.ts";
+import { HeldNotifications } from "./held-notifications.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { LiveImport } from "./live-import.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
@@ -82,6 +83,7 @@ export class Keyspace {
   );
   /** Replicated. */
   readonly feeds: Feeds = new Feeds(this);
+  readonly heldNotifications: HeldNotifications = new HeldNotifications(this);
   /** Of the definitions that shards have in common; null where nobody has to know, or not all nodes would note the same. */
   editions: DefinitionVersions | null = null;
   /** What the cluster was told of its options, by name: texts that all replicas share and that mean nothing to the data. */
@@ -156,6 +158,7 @@ export class Keyspace {
     if (shard?.shardedClusterId !== this.shard?.shardedClusterId) this.editions = null;
     this.#timeline.shard = shard;
     this.changes.subscribe("migrations", shard === null ? null : this.#migrations);
+    this.changes.subscribe("held", shard === null ? null : this.heldNotifications);
     this.feeds.forgetStreamKeys();
   }
 

@@ -61,6 +61,11 @@ export class Staging {
     return this.store.db(databaseCount + dbIndex);
   }
 
+  /** False if the source has deleted the key, or sent it as a large one. */
+  hasSmallKey(dbIndex: number, key: string): boolean {
+    return this.versionOf(dbIndex, key) !== 0 && this.largeKeys(dbIndex).peek(key) === undefined;
+  }
+
   /** `database` is the shard's, here and below. */
   putSmall(database: Database, stored: StoredKey): void {
     this.largeKeys(database.index).remove(stored.key);

@@ -158,6 +158,7 @@ export class Timeline {
     next.event = change === "expired" ? undefined : isDetailed ? details.event : details;
     next.createdAs = isDetailed ? details.createdAs : null;
     next.expiredField = isDetailed ? details.expiredField : null;
+    next.isWithheld = false;
     next.isStaged =
       this.stagings.size > 0 && isAutomatic(change, next.event) && this.#isStaged(dbIndex, next.key);
   }

@@ -1,12 +1,14 @@
 // The arguments of ACCEPT after the id of its slot migration. Later feature levels have extended the digest, so that a target which
 // does not know an extension finds the digest wrong, and refuses the slots:
 //
-//   count   ["feeds:"] ["prefixes:"] digest ["/" pins]   clock   [feed definitions, held events]
+//   count   ["feeds:"] ["prefixes:"] digest ["/" pins]   clock   [feed definitions, held events of feeds, held notifications]
 //
-// Pins come with level 12, feeds with level 13, pinned prefixes with level 15.
+// Pins come with level 12, feeds with level 13, pinned prefixes with level 15, held notifications with level 20. An older target ignores
+// those.
 
 import { rulesAt } from "../base/level-rules.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
+import type { KeyEvents } from "../keyspace/feeds/feed.ts";
 import { formatPins, noPins, parsePins, type Pins } from "../shard-state/pins.ts";
 import { TextReader, TextWriter } from "../engine/slots/text-lists.ts";
 import type { MigratingFeeds } from "./migrating-feeds.ts";
@@ -22,6 +24,8 @@ export interface Accept {
   readonly pins: Pins;
   /** Null if the source has no change feed. */
   readonly feeds: MigratingFeeds | null;
+  /** See keyspace/held-notifications.ts. */
+  readonly notifications: readonly KeyEvents[];
 }
 
 const feedsMark = "feeds:";
@@ -29,12 +33,15 @@ const prefixesMark = "prefixes:";
 const pinsMark = "/";
 
 /** The inverse of `decodeAccept`. */
-export function encodeAccept({ pieceCount, digest, clockMs, pins, feeds }: Accept): readonly string[] {
+export function encodeAccept(accept: Accept): readonly string[] {
+  const { pieceCount, digest, clockMs, pins, feeds, notifications } = accept;
   const marked = pins.prefixes.length === 0 ? digest : prefixesMark + digest;
   const withPins = pins.epoch === 0 ? marked : marked + pinsMark + formatPins(pins);
-  if (feeds === null) return [String(pieceCount), withPins, String(clockMs)];
-  const { texts } = new TextWriter().textList(feeds.definitions).keyEvents(feeds.heldEvents);
-  return [String(pieceCount), feedsMark + withPins, String(clockMs), ...texts];
+  const head = [String(pieceCount), feeds === null ? withPins : feedsMark + withPins, String(clockMs)];
+  if (feeds === null && notifications.length === 0) return head;
+  const writer = new TextWriter().textList(feeds?.definitions ?? []).keyEvents(feeds?.heldEvents ?? []);
+  if (notifications.length > 0) writer.keyEvents(notifications);
+  return head.concat(writer.texts);
 }
 
 /**
@@ -58,5 +65,6 @@ export function decodeAccept(words: readonly string[], level: number): Accept | 
     clockMs,
     pins: parsePins(pinsText) ?? noPins,
     feeds: reader === null ? null : { definitions: reader.textList(), heldEvents: reader.keyEvents() },
+    notifications: rulesAt(level).sparesFencedKeys ? (reader?.keyEvents() ?? []) : [],
   };
 }

@@ -47,6 +47,5 @@ export function acceptFeeds(
 
 /** Whether the source has deleted the key, or sent it again as a large one, since its staged copy changed here. */
 function isOutdated({ pins }: Keyspace, staging: Staging, { dbIndex, key }: KeyEvents): boolean {
-  if (!hasSlot(staging.slots, slotOfKey(pins, dbIndex, key))) return false;
-  return staging.versionOf(dbIndex, key) === 0 || staging.largeKeys(dbIndex).peek(key) !== undefined;
+  return hasSlot(staging.slots, slotOfKey(pins, dbIndex, key)) && !staging.hasSmallKey(dbIndex, key);
 }

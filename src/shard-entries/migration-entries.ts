@@ -62,10 +62,12 @@ export const migrationEntryCommand = dataCommand({
     shard.nowMs = keyspace.clockMs;
     if (Object.hasOwn(sourceEntries, word)) {
       const entry = sourceEntries[word as SourceWord];
-      return reply.integer(entry(context, shard, id, args.slice(3)) ? 1 : 0);
+      reply.integer(entry(context, shard, id, args.slice(3)) ? 1 : 0);
+      return settleNotifications(context, word);
     }
     if (!isTargetWord(word) || !targetEntries[word](context, shard, id, args.slice(3)))
       return reply.error(errors.syntax);
+    settleNotifications(context, word);
     const status = shard.statusOf(id);
     // An unknown migration is permanently gone only after `refuse` or `forget`. After `prepare`, a retry may succeed.
     const isUnready = word === "prepare" && status.stage === "gone";
@@ -171,7 +173,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
   accept({ keyspace }, shard, id, words) {
     const accept = decodeAccept(words, keyspace.level);
     if (accept === null) return false;
-    const { clockMs, digest, feeds, pieceCount, pins } = accept;
+    const { clockMs, digest, feeds, notifications, pieceCount, pins } = accept;
     const incoming = shard.incomingMigrations.get(id);
     if (incoming?.stage !== "staging" || incoming.pieces.length !== pieceCount) return true;
     const isReadable = keyspace.rules.takesPieceParts || !incoming.pieces.some(isPart);
@@ -181,6 +183,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
       shard.refuse(incoming);
     else {
       if (feeds !== null) acceptFeeds(keyspace, keyspace.stagings.get(id), clockMs, feeds);
+      keyspace.heldNotifications.accept(keyspace.stagings.get(id), notifications);
       // Advance the clock, so that a key that was seen expired at the source is expired here too.
       followClock(keyspace, clockMs);
       adoptPins(keyspace, pins);
@@ -208,6 +211,11 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     return true;
   },
 };
+
+/** The entries that are left out are frequent, and give no slot an owner. */
+function settleNotifications({ keyspace }: DataContext, word: string): void {
+  if (word !== "piece" && word !== "copied" && word !== "free") keyspace.heldNotifications.settle();
+}
 
 /** Checks the ends of each range. */
 function servesAnyRange(shard: Shard, slots: readonly SlotRange[]): boolean {

@@ -74,6 +74,7 @@ function applyKeys(keyspace: Keyspace, staging: Staging, texts: readonly string[
       gone: (dbIndex, key) => {
         const database = keyspace.databases[dbIndex];
         if (database !== undefined && staging.versionOf(dbIndex, key) !== 0) staging.remove(database, key);
+        keyspace.heldNotifications.forget(dbIndex, key);
       },
       put(dbIndex, stored, version) {
         isReadable &&= levelToAccept(stored.value) <= keyspace.level;

@@ -5,7 +5,6 @@ import { keySlot } from "../../src/base/key-slot.ts";
 import { ruleLevels } from "../../src/base/level-rules.ts";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { foundCalls } from "../../src/engine/slots/named-keys.ts";
-import { isLeftBehind } from "../../src/keyspace/fenced-keys.ts";
 import { KeyWatch } from "../../src/server/messaging/key-watch.ts";
 import { Gathering } from "../../src/shard-entries/cross-shard/gathering.ts";
 import { noPins, pinnedSlot, toggled } from "../../src/shard-state/pins.ts";
@@ -68,7 +67,6 @@ test("the copy that a released slot has left behind is evicted without a notific
     buffer: { isRead: false },
     revision: () => keyspace.revision,
     eventClasses: () => new Set("Ee"),
-    isLeftBehind: (dbIndex, key) => isLeftBehind(keyspace, dbIndex, key),
     publish: (_, key) => evicted.push(key),
   });
   runAll(h, `RAFT.EVICT ${keyspace.revision} moved kept`);

@@ -14,7 +14,15 @@ const bytesMaxMin = 4 * 1024 * 1024;
 const callBytes = 112;
 
 type Method =
-  "begins" | "changed" | "noticed" | "database" | "missed" | "overwrites" | "overwritten" | "field";
+  | "begins"
+  | "changed"
+  | "withheld"
+  | "noticed"
+  | "database"
+  | "missed"
+  | "overwrites"
+  | "overwritten"
+  | "field";
 
 /** One call of the observer, with as many of the fields as it needs. */
 interface Call {
@@ -53,7 +61,7 @@ export class DeferredObserver implements KeyspaceObserver, DetailObserver {
   }
 
   keyChanged(event: ChangeEvent): void {
-    this.#addChange("changed", event);
+    this.#addChange(event.isWithheld ? "withheld" : "changed", event);
   }
 
   keyNoticed(event: ChangeEvent): void {
@@ -131,8 +139,9 @@ export class DeferredObserver implements KeyspaceObserver, DetailObserver {
     replayed.event = event;
     replayed.origin = origin;
     replayed.expiredField = detail as string | null;
-    if (method === "changed") observer.keyChanged(replayed);
-    else observer.keyNoticed?.(replayed);
+    replayed.isWithheld = method === "withheld";
+    if (method === "noticed") observer.keyNoticed?.(replayed);
+    else observer.keyChanged(replayed);
   }
 }
 

@@ -203,6 +203,14 @@ export const stateParts: readonly StatePart[] = [
     digest: digestStagings,
   },
   {
+    kind: "held-notifications",
+    level: guaranteesLevel,
+    isDispensable: () => true,
+    isPresent: ({ heldNotifications, shard }) => shard !== null && !heldNotifications.isEmpty,
+    write: ({ heldNotifications }, writer) => heldNotifications.write(writer),
+    read: (reader, { heldNotifications }) => heldNotifications.read(reader),
+  },
+  {
     kind: "last-messages",
     level: guaranteesLevel,
     isDispensable: () => true,

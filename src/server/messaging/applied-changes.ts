@@ -6,7 +6,6 @@ import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
-import { isLeftBehind } from "../../keyspace/fenced-keys.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { slotOfName } from "../../shard-state/pins.ts";
 import { KeyWatch } from "./key-watch.ts";
@@ -74,8 +73,6 @@ export class AppliedChanges implements MessageSource {
       tracking,
       eventClasses: config.watch("notify-keyspace-events"),
       revision: () => options.cluster.keyspace?.revision ?? 0,
-      isLeftBehind: (dbIndex, key) =>
-        options.cluster.keyspace !== null && isLeftBehind(options.cluster.keyspace, dbIndex, key),
       publish: (channel, message, occasion) => {
         this.publish(channel, message, occasion === "local" ? "local-event" : "event");
         this.shardChanges.notified(channel, message, occasion);

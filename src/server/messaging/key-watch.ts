@@ -23,8 +23,6 @@ export interface KeyWatchOptions {
   /** The keyspace's. */
   readonly revision: () => number;
   readonly publish: (channel: string, message: string, occasion: Occasion) => void;
-  /** As in keyspace/fenced-keys.ts. */
-  readonly isLeftBehind?: (dbIndex: number, key: string) => boolean;
   /** Notifications that were due have not been published. */
   readonly eventsMissed: () => void;
   /** For the tracking clients of other shards. */
@@ -104,7 +102,7 @@ export class KeyWatch implements KeyspaceObserver, DetailObserver {
     const isAsked = !isAutomatic(change, event);
     tracking.keyChanged(key, isAsked ? this.#write : null);
     if (buffer.isRead) buffer.add([key], "change", isAsked ? this.#origin : null);
-    if (!isAsked && this.#options.isLeftBehind?.(dbIndex, key) === true) return;
+    if (changed.isWithheld) return;
     if (this.#overwrite !== "none") this.keyOverwritten(dbIndex, key, this.#overwrite === "other type");
     this.#overwrite = "none";
     eventsOf(change, event, this.#command, (eventClass, name) => {

@@ -250,7 +250,7 @@ export class MigrationDriver {
       clockMs,
       pins,
       feeds: migratingFeeds(keyspace, outgoing.slots),
-      notifications: keyspace.heldNotifications.ofSlots(outgoing.slots),
+      notifications: keyspace.heldNotifications.sentWithAccept(outgoing),
     });
   }
 

@@ -4,7 +4,11 @@
 //   source   holds them from FENCE on, and sends them with ACCEPT. It publishes them after LIFT, and drops them after RELEASE.
 //   target   holds those of staged keys, until the source sends the key again or deletes it. It publishes the rest after ACCEPT.
 
+import { rulesAt } from "../base/level-rules.ts";
+import type { OutgoingMigration } from "../shard-state/migration.ts";
 import { slotOfKey } from "../shard-state/pins.ts";
+import { levelOfShard } from "../shard-state/remote-levels.ts";
+import type { SlotStanding } from "../shard-state/shard.ts";
 import { hasSlot, type SlotRange } from "../shard-state/slots.ts";
 import { more, type PartReader, type PartSteps, type PartWriter } from "../values/collections/collection.ts";
 import { ChangeEvent, type ChangeSubscriber, type KeyChange } from "./change-events.ts";
@@ -18,11 +22,17 @@ import type { Staging } from "./staging.ts";
 const fencedBytesMax = 4 * 1024 * 1024;
 const bytesPerEvent = 16;
 
+/** An event is a `KeyChange`; if a field of a hash has expired, a space and that field follow. */
+interface Held extends KeyEvents {
+  /** Its share of `fencedBytesMax`; 0 for a staged key. */
+  fencedBytes: number;
+}
+
 /** Replicated, and subscribed while the keyspace is one of several shards. */
 export class HeldNotifications implements ChangeSubscriber {
-  /** By `database:key`. An event is a `KeyChange`; if a field of a hash has expired, a space and that field follow. */
-  readonly #byKey = new Map<string, KeyEvents>();
-  #bytes = 0;
+  /** By `database:key`. */
+  readonly #byKey = new Map<string, Held>();
+  #fencedBytes = 0;
   readonly #keyspace: Keyspace;
 
   constructor(keyspace: Keyspace) {
@@ -35,17 +45,15 @@ export class HeldNotifications implements ChangeSubscriber {
 
   keyChanged(changed: ChangeEvent): void {
     const keyspace = this.#keyspace;
-    const { change, dbIndex, expiredField, origin } = changed;
+    const { change, dbIndex, expiredField, isStaged, origin } = changed;
     const isArriving = origin === "migration" || origin === "accept";
     if (!isArriving && change !== "expired" && change !== "evicted" && expiredField === null) return;
     if (!keyspace.rules.sparesFencedKeys) return;
     if (isArriving) return this.#keyArrived(changed);
-    if (keyspace.shard?.outgoingMigrations.size === 0 && !changed.isStaged) return;
+    if (keyspace.shard?.outgoingMigrations.size === 0 && !isStaged) return;
     const { key } = changed;
     const held = { dbIndex, key, events: [expiredField === null ? change : `${change} ${expiredField}`] };
-    const isHeld =
-      changed.isStaged ||
-      (this.#standingOf(held) === "fenced" && this.#bytes + bytesOf(held) <= fencedBytesMax);
+    const isHeld = isStaged ? this.#isStaging(held) : this.#mayHoldAsSource(held);
     if (isHeld) keyspace.whenFinal(() => this.#hold(held));
     changed.isWithheld = isHeld || isLeftBehind(keyspace, dbIndex, key);
   }
@@ -56,33 +64,35 @@ export class HeldNotifications implements ChangeSubscriber {
 
   /** The source has deleted a staged key, and reports that by itself. */
   forget(dbIndex: number, key: string): void {
-    const held = this.#byKey.get(`${dbIndex}:${key}`);
-    if (held === undefined) return;
+    this.#fencedBytes -= this.#byKey.get(`${dbIndex}:${key}`)?.fencedBytes ?? 0;
     this.#byKey.delete(`${dbIndex}:${key}`);
-    this.#bytes -= bytesOf(held);
   }
 
-  /** What the source sends with ACCEPT. */
-  ofSlots(slots: readonly SlotRange[]): readonly KeyEvents[] {
-    const { pins } = this.#keyspace;
-    return [...this.#byKey.values()].filter(({ dbIndex, key }) =>
-      hasSlot(slots, slotOfKey(pins, dbIndex, key)),
-    );
+  /** What the source sends with ACCEPT; null if it holds none for that target. */
+  sentWithAccept(outgoing: OutgoingMigration): readonly KeyEvents[] | null {
+    return this.#holdsFor(outgoing) ? this.#ofSlots(outgoing.slots) : null;
   }
 
-  /** To be called before the target takes the slots. The events of the source happened before those of the staged copies. */
-  accept(staging: Staging | undefined, ofSource: readonly KeyEvents[]): void {
-    const staged = staging === undefined ? [] : this.ofSlots(staging.slots);
-    for (const { dbIndex, key } of staged) this.forget(dbIndex, key);
-    for (const held of ofSource) this.#hold(held);
-    for (const held of staged) if (staging?.hasSmallKey(held.dbIndex, held.key) === true) this.#hold(held);
+  /**
+   * To be called once the target has taken the slots and stored their keys. The events of the source happened before those of the copies
+   * here. A source that holds none publishes those of its own copies.
+   */
+  accepted(slots: readonly SlotRange[], ofSource: readonly KeyEvents[] | null): void {
+    for (const held of ofSource ?? []) this.#publish(held);
+    if (ofSource === null) for (const { dbIndex, key } of this.#ofSlots(slots)) this.forget(dbIndex, key);
+  }
+
+  /** To be called before a staging is accepted: drops the events of the keys that the source has deleted or replaced. */
+  dropOutdated(staging: Staging): void {
+    for (const { dbIndex, key } of this.#ofSlots(staging.slots))
+      if (!staging.hasSmallKey(dbIndex, key)) this.forget(dbIndex, key);
   }
 
   /** To be called when slots may have changed owners. Publishes the events of the slots that are served, and drops those of other shards. */
   settle(): void {
     for (const held of this.#byKey.values()) {
       const standing = this.#standingOf(held);
-      if (standing === "fenced" || (standing !== "served" && this.#isStaging(held))) continue;
+      if (standing === "fenced" || (standing === "elsewhere" && this.#isStaging(held))) continue;
       this.forget(held.dbIndex, held.key);
       if (standing === "served") this.#publish(held);
     }
@@ -120,10 +130,33 @@ export class HeldNotifications implements ChangeSubscriber {
     else if (change === "removed") this.#hold({ dbIndex, key, events: ["expired"] });
   }
 
-  #hold({ dbIndex, key, events }: KeyEvents): void {
-    const held = this.#byKey.getOrInsert(`${dbIndex}:${key}`, { dbIndex, key, events: [] });
-    for (const event of events) held.events.push(event);
-    this.#bytes += bytesOf({ dbIndex, key, events });
+  #mayHoldAsSource(held: KeyEvents): boolean {
+    const { pins, shard } = this.#keyspace;
+    const outgoing = shard?.migrationSending(held.dbIndex, held.key, pins);
+    if (outgoing?.stage !== "fenced" || !this.#holdsFor(outgoing)) return false;
+    return this.#fencedBytes + bytesOf(held) <= fencedBytesMax;
+  }
+
+  /** An older target would not publish them. */
+  #holdsFor({ target }: OutgoingMigration): boolean {
+    const keyspace = this.#keyspace;
+    return rulesAt(Math.min(keyspace.level, levelOfShard(keyspace, target))).sparesFencedKeys;
+  }
+
+  #hold(added: KeyEvents): void {
+    const { dbIndex, key } = added;
+    const held = this.#byKey.getOrInsert(`${dbIndex}:${key}`, { dbIndex, key, events: [], fencedBytes: 0 });
+    const bytes = this.#standingOf(added) === "fenced" ? bytesOf(added) : 0;
+    held.events.push(...added.events);
+    held.fencedBytes += bytes;
+    this.#fencedBytes += bytes;
+  }
+
+  #ofSlots(slots: readonly SlotRange[]): readonly KeyEvents[] {
+    const { pins } = this.#keyspace;
+    return [...this.#byKey.values()].filter(({ dbIndex, key }) =>
+      hasSlot(slots, slotOfKey(pins, dbIndex, key)),
+    );
   }
 
   #publish({ dbIndex, key, events }: KeyEvents): void {
@@ -138,7 +171,7 @@ export class HeldNotifications implements ChangeSubscriber {
     }
   }
 
-  #standingOf({ dbIndex, key }: KeyEvents): string {
+  #standingOf({ dbIndex, key }: KeyEvents): SlotStanding {
     const { pins, shard } = this.#keyspace;
     return shard?.standingOf(slotOfKey(pins, dbIndex, key)) ?? "served";
   }

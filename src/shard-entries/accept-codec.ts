@@ -3,8 +3,8 @@
 //
 //   count   ["feeds:"] ["prefixes:"] digest ["/" pins]   clock   [feed definitions, held events of feeds, held notifications]
 //
-// Pins come with level 12, feeds with level 13, pinned prefixes with level 15, held notifications with level 20. An older target ignores
-// those.
+// Pins come with level 12, feeds with level 13, pinned prefixes with level 15, held notifications with level 20. Those are sent only to a
+// target of that level.
 
 import { rulesAt } from "../base/level-rules.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
@@ -25,7 +25,7 @@ export interface Accept {
   /** Null if the source has no change feed. */
   readonly feeds: MigratingFeeds | null;
   /** See keyspace/held-notifications.ts. */
-  readonly notifications: readonly KeyEvents[];
+  readonly notifications: readonly KeyEvents[] | null;
 }
 
 const feedsMark = "feeds:";
@@ -38,9 +38,9 @@ export function encodeAccept(accept: Accept): readonly string[] {
   const marked = pins.prefixes.length === 0 ? digest : prefixesMark + digest;
   const withPins = pins.epoch === 0 ? marked : marked + pinsMark + formatPins(pins);
   const head = [String(pieceCount), feeds === null ? withPins : feedsMark + withPins, String(clockMs)];
-  if (feeds === null && notifications.length === 0) return head;
+  if (feeds === null && notifications === null) return head;
   const writer = new TextWriter().textList(feeds?.definitions ?? []).keyEvents(feeds?.heldEvents ?? []);
-  if (notifications.length > 0) writer.keyEvents(notifications);
+  if (notifications !== null) writer.keyEvents(notifications);
   return head.concat(writer.texts);
 }
 
@@ -56,6 +56,7 @@ export function decodeAccept(words: readonly string[], level: number): Accept | 
   const unmarked = hasFeeds && marked.startsWith(feedsMark) ? marked.slice(feedsMark.length) : marked;
   const [digest = "", pinsText = ""] = rulesAt(level).pinsDatabases ? unmarked.split(pinsMark) : [unmarked];
   const reader = hasFeeds && feedWords.length > 0 ? new TextReader(feedWords) : null;
+  const feeds = reader === null ? null : { definitions: reader.textList(), heldEvents: reader.keyEvents() };
   return {
     pieceCount: parseSafeInteger(countText) ?? -1,
     digest:
@@ -64,7 +65,7 @@ export function decodeAccept(words: readonly string[], level: number): Accept | 
         : digest,
     clockMs,
     pins: parsePins(pinsText) ?? noPins,
-    feeds: reader === null ? null : { definitions: reader.textList(), heldEvents: reader.keyEvents() },
-    notifications: rulesAt(level).sparesFencedKeys ? (reader?.keyEvents() ?? []) : [],
+    feeds: feeds?.definitions.length === 0 ? null : feeds,
+    notifications: reader?.isAtEnd === false ? reader.keyEvents() : null,
   };
 }

@@ -60,6 +60,8 @@ export const migrationEntryCommand = dataCommand({
     if (word === "begin" && keyspace.following !== null)
       return reply.error(shardErrors.migrationDuringImport);
     shard.nowMs = keyspace.clockMs;
+    // A takeover can end a migration without one of these entries.
+    if (word === "prepare") keyspace.heldNotifications.settle();
     if (Object.hasOwn(sourceEntries, word)) {
       const entry = sourceEntries[word as SourceWord];
       reply.integer(entry(context, shard, id, args.slice(3)) ? 1 : 0);
@@ -183,7 +185,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
       shard.refuse(incoming);
     else {
       if (feeds !== null) acceptFeeds(keyspace, keyspace.stagings.get(id), clockMs, feeds);
-      keyspace.heldNotifications.accept(keyspace.stagings.get(id), notifications);
+      if (keys instanceof Staging) keyspace.heldNotifications.dropOutdated(keys);
       // Advance the clock, so that a key that was seen expired at the source is expired here too.
       followClock(keyspace, clockMs);
       adoptPins(keyspace, pins);
@@ -196,6 +198,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
       // Redis replicas get the keys by a full sync.
       if (digest !== new KeyDigest().text) keyspace.replicationStream = null;
       keyspace.changes.withOrigin("accept", () => keys.moveTo(keyspace));
+      keyspace.heldNotifications.accepted(incoming.slots, notifications);
     }
     return true;
   },
@@ -214,7 +217,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
 
 /** The entries that are left out are frequent, and give no slot an owner. */
 function settleNotifications({ keyspace }: DataContext, word: string): void {
-  if (word !== "piece" && word !== "copied" && word !== "free") keyspace.heldNotifications.settle();
+  if (!["prepare", "piece", "copied", "free"].includes(word)) keyspace.heldNotifications.settle();
 }
 
 /** Checks the ends of each range. */

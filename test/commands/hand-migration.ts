@@ -7,6 +7,7 @@ import { encodeAccept } from "../../src/shard-entries/accept-codec.ts";
 import { pieceOf } from "../../src/shard-entries/key-copies.ts";
 import { migratingFeeds } from "../../src/shard-entries/migrating-feeds.ts";
 import { stepwise } from "../../src/shard-state/progress.ts";
+import { levelSettingOf } from "../../src/shard-state/remote-levels.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
@@ -32,6 +33,7 @@ export class Migration {
       nodes: [{ id: 1, address: "two:1", tlsPort: 0 }],
       slots: [],
     });
+    source.keyspace.settings.set(levelSettingOf("two"), String(target.keyspace.level));
     target.keyspace.shard = new Shard("two", "one");
     for (const line of ["SET {m}early v PX 10", "SET {m}late v PX 20", "SET {m}kept v"]) source.run(line);
     source.run(`RAFT.MOVE begin id two ${slot}`);
@@ -55,7 +57,7 @@ export class Migration {
     const { clockMs, pins } = keyspace;
     const digest = digestOfSlots(keyspace, outgoing);
     const feeds = migratingFeeds(keyspace, outgoing.slots);
-    const notifications = keyspace.heldNotifications.ofSlots(outgoing.slots);
+    const notifications = keyspace.heldNotifications.sentWithAccept(outgoing);
     const args = encodeAccept({ pieceCount: this.#pieceCount, digest, clockMs, pins, feeds, notifications });
     return this.target.runArgs(["RAFT.MOVE", "accept", "id", ...args]);
   }

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { KeyWatch } from "../../src/server/messaging/key-watch.ts";
+import { levelSettingOf } from "../../src/shard-state/remote-levels.ts";
 import { reloaded } from "../keyspace/reloaded.ts";
 import { Migration, pass, slot } from "./hand-migration.ts";
 
@@ -54,6 +55,17 @@ describe.each([false, true])("a migration (stepwise: %p)", (isStepwise) => {
     expect(target.keyspace.heldNotifications.isEmpty).toBe(true);
   });
 
+  test("to an older shard lets the source notify at once", () => {
+    const { migration, heard, source, target } = watched(isStepwise);
+    source.keyspace.settings.set(levelSettingOf("two"), "19");
+    pass(source, 10);
+    migration.send("{m}early");
+    pass(target, 20);
+    migration.accept();
+    pass(source, 10);
+    expect(heard).toEqual(["source __keyevent:expired {m}early", "source __keyevent:expired {m}late"]);
+  });
+
   test("notifies of an expired field with its name", () => {
     const lines = ["HSET {m}hash f 1", "HPEXPIRE {m}hash 5 FIELDS 1 f"];
     const { migration, heard, source } = watched(isStepwise, ...lines);
@@ -72,8 +84,8 @@ describe.each([false, true])("a migration (stepwise: %p)", (isStepwise) => {
 test("held notifications are in a snapshot", () => {
   const { source } = watched(false);
   pass(source, 10);
-  const slots = [{ first: Number(slot), last: Number(slot) }];
-  expect(reloaded(source.keyspace).heldNotifications.ofSlots(slots)).toEqual([
+  const { heldNotifications, shard } = reloaded(source.keyspace);
+  expect(heldNotifications.sentWithAccept(shard.outgoingMigrations.get("id"))).toMatchObject([
     { dbIndex: 0, key: "{m}early", events: ["expired"] },
   ]);
 });
@@ -83,4 +95,14 @@ test("beyond 4 MB of them, the source notifies at once", () => {
   const { heard, source } = watched(false, ...names.map((name, at) => `SET ${name} v PX ${at + 1}`));
   pass(source, 2);
   expect(heard.map((text) => text.slice(0, 30))).toEqual(["source __keyevent:expired {m}b"]);
+});
+
+test("the staged keys of an abandoned migration expire without a held notification", () => {
+  const names = Array.from({ length: 1500 }, (_, at) => `{m}${at}`);
+  const { migration, target } = watched(true, ...names.map((name) => `SET ${name} v PX 10`));
+  migration.send(...names);
+  target.run(`RAFT.MOVE refuse id one ${slot} 2`);
+  pass(target, 20);
+  expect(target.keyspace.counters.expired).toBeGreaterThan(0);
+  expect(target.keyspace.heldNotifications.isEmpty).toBe(true);
 });

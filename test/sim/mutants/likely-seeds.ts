@@ -79,7 +79,7 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   "replacement-in-one-entry": 3,
   "rollback-leaves-version": 11,
   "rollback-leaves-write": 2,
-  "script-half-applied": 11,
+  "script-half-applied": 24,
   "search-asks-once": 12,
   "seen-time-fails-exec": 7,
   "segment-deleted-early": 5,

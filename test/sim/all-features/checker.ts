@@ -73,6 +73,8 @@ export class Checker {
   readonly #publishers = new Map<string, Operation>();
   /** The executions that have taken elements which no client has got, and which are not put back yet. */
   readonly #taken: (Write & { reply: ReplyValue })[] = [];
+  /** The blocking pops without a reply that have found an element in every state from their arrival to their execution. */
+  readonly #neverBlocked: Set<Operation>;
   #state = 0;
 
   constructor(run: CheckedRun) {
@@ -82,6 +84,9 @@ export class Checker {
         connection,
         { connection, at: 0, tried: new Set(), openWatches: [] },
       ]),
+    );
+    this.#neverBlocked = new Set(
+      run.connections.flatMap(({ operations }) => operations.find(isOpenPop) ?? []),
     );
     for (const [place, { operation }] of run.writes.entries()) {
       if (operation !== null) this.#places.set(operation, place);
@@ -97,6 +102,7 @@ export class Checker {
     this.#specification.setClock(writes[0]?.clockMs ?? 1);
     for (; this.#state <= writes.length; this.#state++) {
       for (const cursor of this.#cursors.values()) this.#advance(cursor);
+      for (const pop of this.#neverBlocked) if (this.#mayBlock(pop)) this.#neverBlocked.delete(pop);
       if (this.#state < writes.length) this.#write(writes[this.#state]);
     }
     for (const cursor of this.#cursors.values()) this.#checkEnd(cursor);
@@ -126,6 +132,13 @@ export class Checker {
       cursor.tried.clear();
       this.#run.placed?.(operations[cursor.at], this.#state);
     }
+  }
+
+  #mayBlock(pop: Operation): boolean {
+    const place = this.#places.get(pop);
+    if (place === undefined) return true;
+    if (this.#state >= place || this.#hasEndedBefore(pop.arrivedMs)) return false;
+    return this.#specification.differenceTo({ kind: "nil" }, pop, []) === null;
   }
 
   /** Whether the operation has its place in this state, or needs none. Throws if no later state can be its place. */
@@ -269,7 +282,9 @@ export class Checker {
     const untilMs = Math.max(atMs, operation.reply === null ? 0 : operation.answeredMs) + askedMs;
     // An entry may be committed long after the process that would put its element back has died.
     const hasDied = causes.had("loss", [loggedMs, atMs], operation.connection.target);
-    const fromMs = hasDied ? loggedMs : atMs;
+    // As in Redis, a client may only have ended its input, so it gets the reply of a pop that has not blocked, however late that runs.
+    const isLate = operation.connection.hasLeft && this.#neverBlocked.has(operation);
+    const fromMs = isLate ? operation.sentMs : hasDied ? loggedMs : atMs;
     if (isUnknown && (!mayBeLost || causes.explain("lost element", operation, [fromMs, untilMs]))) return;
     const { endedMs, hasLeft } = operation.connection;
     const end = `the connection was closed at ${endedMs} by the ${hasLeft ? "client" : "server"}`;
@@ -340,6 +355,10 @@ export class Checker {
       [...lines, "before it:", ...earlier, "the last writes:", ...writes.map(describeWrite)].join("\n  "),
     );
   }
+}
+
+function isOpenPop(operation: Operation): boolean {
+  return operation.reply === null && timeoutMsOf(operation) !== null;
 }
 
 function isWait({ calls }: Operation): boolean {

@@ -259,7 +259,7 @@ export class Execution implements DataContext {
   // ── What commands see ───────────────────────────────────────────────────────────────────────────────────────────
 
   get budget(): Budget {
-    return this.#budgets.current(!this.#isRead);
+    return this.#budgets.current(!this.#isRead, this.room.isTried);
   }
 
   get mayWait(): boolean {
@@ -351,7 +351,8 @@ export class Execution implements DataContext {
       else if (refusal !== null) missing = this.attempts.refuse(refusal, this.#call!);
       else if (this.#isOfScript && this.#mayOverfill(command))
         this.attempts.refuseCall(shortageError(this.caller));
-      else if (this.#isLimited && this.#memory.isAllowanceUsed) this.#performUnlessGrowing(command, args);
+      else if (this.#isLimited && this.#memory.isAllowanceUsed && !this.room.isTried)
+        this.#performUnlessGrowing(command, args);
       else this.#performAllowed(command, args);
     } finally {
       this.#depth--;

@@ -8,6 +8,7 @@ import { type Program, type ScriptArguments, tooCostlyToCompile } from "../../sc
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { Level19Room } from "../../engine/limits/level-19-room.ts";
 import { shortageOf } from "../../engine/limits/memory-guard.ts";
+import { defaultLimits } from "../../keyspace/limits.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { scriptErrorFor, scriptErrors } from "../../resp/script-errors.ts";
@@ -138,7 +139,8 @@ function noteStop({ isLogged, keyspace, nowMs, stoppedScripts }: DataContext, id
   refusedScripts.set(id, nowMs + refusedAfterStopMs);
 }
 
-function limitsFor({ caller, keyspace, part }: DataContext): ScriptLimits {
+function limitsFor({ caller, keyspace, part, room }: DataContext): ScriptLimits {
+  if (room.isTried) return configuredLimits(Math.max(keyspace.limits.scriptSteps, defaultLimits.scriptSteps));
   if (part?.trial !== undefined) {
     const limits = configuredLimits(keyspace.limits.scriptSteps);
     return { ...limits, stepsMax: Math.min(limits.stepsMax, Math.max(0, part.trial.stepsLeft)) };

@@ -71,10 +71,11 @@ export class CommandBudgets {
     if (this.#budget.peakBytes > megabyte) leaveBytes(this.#budget.peakBytes);
   }
 
-  current(isLogged: boolean): Budget {
+  /** A command that `isTried` (room.ts) has at least the default limits. */
+  current(isLogged: boolean, isTried: boolean): Budget {
     if (!this.#isFilled) {
       const { logged, read } = this.#limits;
-      this.#budget.begin(isLogged ? logged : read);
+      this.#budget.begin(!isLogged ? read : isTried ? withDefaultMemory(logged) : logged);
       this.#readMemory.takenBytes = 0;
       this.#isFilled = true;
     }
@@ -88,6 +89,11 @@ export class CommandBudgets {
     const read = { ...budgetLimitsOf(limits), memory: this.#readMemory };
     return (this.#known = { limits, rules, logged: rules.budgetsWrites ? logged : noLimits, read });
   }
+}
+
+function withDefaultMemory(limits: BudgetLimits): BudgetLimits {
+  const bytesMax = Math.max(limits.bytesMax, bytesMaxWithoutMaxmemory);
+  return { ...limits, bytesMax, documentBytesMax: 2 * bytesMax };
 }
 
 interface KnownLimits extends Pick<Keyspace, "limits" | "rules"> {

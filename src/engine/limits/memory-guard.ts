@@ -106,12 +106,12 @@ export function shortageOf({ attempts, caller, isAboveMaxmemory, part }: DataCon
  * which has `valueBytes` with them.
  */
 export function checkMemoryFor(
-  { keyspace }: DataContext,
+  { keyspace, room }: DataContext,
   addedBytes: number,
   valueBytes: number = addedBytes,
 ): void {
   const { limits } = keyspace;
-  if (limits.memoryBytes === 0) return;
+  if (limits.memoryBytes === 0 || room.isTried) return;
   const neededBytes = hasEvictableKeys(keyspace, limits) ? valueBytes : usedMemory(keyspace) + addedBytes;
   if (neededBytes > limits.memoryBytes) throw new BudgetError(errors.outOfMemory);
 }

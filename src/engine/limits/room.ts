@@ -141,6 +141,11 @@ export class Room implements OperationRoom {
     return this.#mayBeRefused && this.part !== "decided";
   }
 
+  /** The operation is a part that was tried before its transaction was decided. The data may have grown since, or a limit been lowered. */
+  get isTried(): boolean {
+    return this.part === "decided" && this.#keyspace.rules.undoesOperations;
+  }
+
   get isOn(): boolean {
     return this.#entry.allowance !== null && this.isLimited;
   }

@@ -272,3 +272,26 @@ test.each([
     expect(world.talk(gateway).ask("EXISTS {a}jobs", "EXISTS {b}text")).toEqual(["0", "0"]);
   },
 );
+
+const isPrepared = ({ process }) => process.node.keyspace.shard.transactions.prepared.size > 0;
+const spin = "for i = 1, 1e7 do end return redis.call('incr', KEYS[1])";
+
+test.each([
+  ["maxmemory 1kb", (key) => `CMS.INITBYDIM ${key} 1000 2`, "OK"],
+  ["script-max-steps 10000000", (key) => `EVAL "${spin}" 1 ${key}`, "1"],
+])("a transaction stays whole if %s is set after its parts were tried", (setting, commandOn, reply) => {
+  const { gateway, talk, whole, world } = siteOf(1, { "response-timeout": "5000" });
+  const leaders = world.shards.map(({ leader }) => leader);
+  talk.send("MULTI", commandOn("{a}k"), commandOn("{b}k"), "EXEC");
+  for (const areBothPrepared of [true, false])
+    for (let left = 5000; left > 0 && leaders.every(isPrepared) !== areBothPrepared; left--) whole.run(0.02);
+  const participant = leaders.find(isPrepared);
+  const heals = [gateway, ...leaders].map(({ name }) => whole.network.cut(name, participant.name));
+  const [name, value] = setting.split(" ");
+  const { limits } = participant.process.node.keyspace;
+  world.talk(participant).send(`CONFIG SET ${name} ${value}`);
+  whole.runUntil("the limit", () => participant.process.node.keyspace.limits !== limits);
+  expect(isPrepared(participant)).toBe(true);
+  for (const heal of heals) heal();
+  expect(talk.ask().at(-1)).toBe(`[${reply}, ${reply}]`);
+});

@@ -284,6 +284,8 @@ export const ruleLevels = {
   hidesProbes: 20,
   /** No key of a fenced slot is evicted, and a key that expires or is evicted while its slot changes owners has one notification. */
   sparesFencedKeys: 20,
+  /** ACCEPT may come together with the last piece of a stepwise migration. It is void if a flush has voided that piece. */
+  acceptsWithSteps: 20,
   /** A follower's acknowledgements tell whether its values can move to a tier. */
   reportsTier: 20,
   /** The sender of a pop or a refused write that was answered without the log acknowledges the reply, and the client's later writes wait for that. */

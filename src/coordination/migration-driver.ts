@@ -3,6 +3,7 @@
 
 import { assert } from "../base/assert.ts";
 import { Backoff } from "../base/backoff.ts";
+import { rulesAt } from "../base/level-rules.ts";
 import { migratingFeeds } from "../shard-entries/migrating-feeds.ts";
 import { encodeAccept } from "../shard-entries/accept-codec.ts";
 import {
@@ -18,6 +19,7 @@ import type { IncomingStatus, OutgoingMigration } from "../shard-state/migration
 import { nextStep, type Step } from "../shard-state/next-step.ts";
 import { slotOfKey } from "../shard-state/pins.ts";
 import { formatProgress, parseProgress, type Progress, stepwise } from "../shard-state/progress.ts";
+import { levelOfShard } from "../shard-state/remote-levels.ts";
 import type { Shard } from "../shard-state/shard.ts";
 import { formatSlots } from "../shard-state/slots.ts";
 import { digestOfSlots, firstProgress, leftToCopy, nextPiece } from "./outgoing-keys.ts";
@@ -227,13 +229,16 @@ export class MigrationDriver {
   }
 
   /**
-   * Clients wait while the slots are fenced, so ACCEPT is sent together with the last piece. If the piece arrives later, the target has
-   * nothing to accept yet. If another piece arrived in its place, the target would have to refuse.
+   * Clients wait while the slots are fenced, and keys that keep expiring would need piece after piece. So ACCEPT is sent together with the
+   * last piece. If the piece arrives later, the target has nothing to accept yet. If another piece arrived in its place, the target would
+   * have to refuse.
    */
   #acceptWithPiece(outgoing: OutgoingMigration): readonly string[] | null {
-    if (this.#stepwise !== null) return null;
+    const targetLevel = levelOfShard(this.#options.keyspace(), outgoing.target);
+    if (outgoing.stage !== "fenced" || (this.#stepwise !== null && !rulesAt(targetLevel).acceptsWithSteps))
+      return null;
     const pieceCount = this.#targetStatus?.pieceCount ?? 0;
-    const isLast = outgoing.stage === "fenced" && leftToCopy(outgoing, this.#progress) === "nothing";
+    const isLast = this.#stepwise?.isLastPiece ?? leftToCopy(outgoing, this.#progress) === "nothing";
     if (!isLast || pieceCount <= this.#doubtfulCount || this.#options.keyspace().isBehind) return null;
     if (this.#options.lacksDefinitions?.(outgoing) === true) return null;
     return this.#acceptArgs(outgoing, pieceCount + 1);

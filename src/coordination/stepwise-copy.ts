@@ -162,6 +162,12 @@ export class StepwiseCopy {
     return bytes <= this.#limits.pieceBytes || isStalled ? "little" : "much";
   }
 
+  /** Whether the target has everything once it has the piece that was made last. */
+  get isLastPiece(): boolean {
+    if (this.#transfer !== null || this.#progress.kind === "walk") return false;
+    return this.#watcher.digest !== null && this.#changes().length === 0;
+  }
+
   /**
    * The count of pieces before the next one, its progress and its texts; null when this step has found nothing to send. A piece of the first
    * pass over the keys gets up to `factor` times the usual size.

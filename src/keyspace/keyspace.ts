@@ -313,7 +313,7 @@ export class Keyspace {
 
   /** Whether the entry begun last, with its commands so far, has left keys that are due. */
   get isBehind(): boolean {
-    return this.#isBehind;
+    return this.#isBehind && this.nextDeadlineMs <= this.dueMs;
   }
 
   /** `index` is in `[0, databases.length)`. */

@@ -18,7 +18,7 @@ import { errors } from "../resp/errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
 import type { IncomingMigration, IncomingStatus } from "../shard-state/migration.ts";
 import { slotOfKey } from "../shard-state/pins.ts";
-import { stepwise } from "../shard-state/progress.ts";
+import { isRestarted, stepwise } from "../shard-state/progress.ts";
 import type { Shard } from "../shard-state/shard.ts";
 import { hasSlot, overlap, parseSlots, rangesOf, type SlotRange } from "../shard-state/slots.ts";
 import { type Command, dataCommand } from "../engine/command.ts";
@@ -180,6 +180,9 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     if (incoming?.stage !== "staging" || incoming.pieces.length !== pieceCount) return true;
     const isReadable = keyspace.rules.takesPieceParts || !incoming.pieces.some(isPart);
     const keys = keyspace.stagings.get(id) ?? (isReadable ? arrivedKeys(incoming) : null);
+    // A flush has taken the place of the piece that came with this entry.
+    if (keys?.digest !== digest && keyspace.rules.acceptsWithSteps && isRestarted(incoming.progress))
+      return true;
     // Keys that differ from the source's must never be served.
     if (keys?.digest !== digest || (keys instanceof ArrivedKeys && keys.neededLevel > keyspace.level))
       shard.refuse(incoming);

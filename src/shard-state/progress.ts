@@ -40,6 +40,11 @@ export function restartedProgress(text: string): string {
     : formatStepwise(-1, { kind: "walk", revision, dbIndex: 0, cursor: 0 });
 }
 
+/** Whether the source has sent no piece since `restartedProgress`. */
+export function isRestarted(text: string): boolean {
+  return text.startsWith(`${stepwise} -1 `);
+}
+
 /** Null for an empty or malformed text. */
 export function parseProgress(text: string): Progress | null {
   const [kind, ...words] = text.split(" ").slice(text.startsWith(stepwise) ? 2 : 0);

@@ -7,6 +7,7 @@ import { gossipArgs } from "../../src/shard-entries/shard-entries.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
+import { levelSettingOf } from "../../src/shard-state/remote-levels.ts";
 import { isString } from "../../src/values/value.ts";
 import { MigrationDriver } from "../../src/coordination/migration-driver.ts";
 import { defaultMigrationLimits, type MigrationLimits } from "../../src/coordination/stepwise-copy.ts";
@@ -41,6 +42,8 @@ class Migration {
   /** "replay" for each such section that was sent, and "chunks" for the first chunks of each large key. */
   readonly sent: string[] = [];
   readonly random: SeededRandom;
+  losesAccepts = false;
+  beforeFence = (): unknown => undefined;
   #nowMs = 1_700_000_000_000;
   #pending: (() => void)[] = [];
   #driver: MigrationDriver | null = null;
@@ -56,6 +59,7 @@ class Migration {
       ["raft.shard", "hear", ...gossipArgs({ id: "two", asOf: 1, nodes, slots: [] })],
       this.#nowMs,
     );
+    this.source.keyspace.settings.set(levelSettingOf("two"), String(this.target.keyspace.level));
     for (const key of ["Kx", "Ky"]) this.run(this.source, `XGROUP CREATE ${key} g 0 MKSTREAM`);
     for (let count = 0; count < 600; count++) this.write();
     this.run(this.source, `raft.move begin m two ${keySlot("a")}`);
@@ -87,6 +91,10 @@ class Migration {
     this.#driver ??= this.#newDriver();
     this.#driver.go();
     this.#pending.shift()?.();
+  }
+
+  pass(ms: number): void {
+    this.source.run(["raft.move", "end", "other"], (this.#nowMs += ms));
   }
 
   stepUntil(isDone: () => boolean): void {
@@ -122,13 +130,14 @@ class Migration {
       pieceFactor: () => 1 + (pieceCount++ % 4),
       write: (args, done) => later(() => (this.source.run(args, this.#nowMs), done())),
       tell: (_departure, args, done) => {
+        if (args[1] === "accept" && this.losesAccepts) return later(() => done(null));
         if (args[1] === "piece")
           for (const [at, text] of args.entries())
             if (text === "replay" || (text === "chunks" && args[at + 2] === "0")) this.sent.push(text);
         const reply = this.target.run(args, this.#nowMs);
         later(() => done(reply.kind === "bulk" && this.random.below(10) > 0 ? reply.text : null));
       },
-      holdSlots: (_departure, done) => later(done),
+      holdSlots: (_departure, done) => later(() => (this.beforeFence(), done())),
       awaitTurn: (_work, callback) => later(callback),
       after: (_delayMs, callback) => later(callback),
     });
@@ -366,7 +375,9 @@ test.each(["before", "after"])(
     chunks.next();
     const { version } = staged();
     migration.run(migration.source, "LTRIM Kl 0 0");
+    migration.losesAccepts = true;
     migration.stepUntil(() => staged()?.version !== version);
+    migration.losesAccepts = false;
     if (end === "after") migration.finish();
     chunks.return();
     expect([keyspace.stagings.size, strayPageCount(keyspace)]).toEqual([Number(end === "before"), 0]);
@@ -410,4 +421,31 @@ test("staged keys have no effects, and freed keys only DELs that are no changes 
   migration.source.run(["raft.move", "free", "m", "0", ...keys], 0);
   expect(source.takeSteps()).toEqual([`DEL ${keys.join(" ")}`]);
   expect(source.takeChanges()).toEqual([]);
+});
+
+test("the slots are handed over although keys expire during each round trip", () => {
+  const migration = new Migration(1);
+  const { source } = migration;
+  for (let at = 1; at <= 200; at++) migration.run(source, `SET Kvolatile${at} v PX ${1e6 + 1000 * at}`);
+  migration.stepUntil(() => migration.stage === "fenced");
+  migration.pass(1e6);
+  migration.stepUntil(() => (migration.pass(1000), migration.stage === "released"));
+  expect(migration.target.keyspace.db(0).peek("{a}volatile100")).toBeDefined();
+});
+
+test("ACCEPT need not wait after an entry has freed as many keys as it may, if those were all", () => {
+  const { source } = new Migration(1);
+  const { keyspace } = source;
+  const atMs = keyspace.clockMs + 1e9;
+  source.run(["flushall"], keyspace.clockMs);
+  for (let at = 0; at < 1000; at++)
+    source.run(["set", `k${at}`, "v", "pxat", String(atMs)], keyspace.clockMs);
+  keyspace.beginEntry(atMs);
+  expect([keyspace.db(0).size, keyspace.isBehind]).toEqual([0, false]);
+});
+
+test("a flush of the target right before the last piece has the keys copied again", () => {
+  const migration = new Migration(2);
+  migration.beforeFence = () => migration.run(migration.target, "FLUSHALL");
+  migration.finish();
 });

@@ -100,11 +100,16 @@ export function runPart(
   });
 }
 
-/** Runs a part and rolls it back; without `atMs`, only for the limits. */
-export function tryPart(context: DataContext, part: StoredPart, atMs: number | null): PartResult {
+/** Runs a part and rolls it back; unless it `isForKeys`, only for the limits. */
+export function tryPart(
+  context: DataContext,
+  part: StoredPart,
+  atMs: number,
+  isForKeys: boolean,
+): PartResult {
   const { attempts, keyspace } = context;
-  return context.within(scopeOf(context, part, atMs ?? keyspace.clockMs, keyspace.shard!.id), () => {
-    const options = { isForKeys: atMs !== null, keeps: () => false };
+  return context.within(scopeOf(context, part, atMs, keyspace.shard!.id), () => {
+    const options = { isForKeys, keeps: () => false };
     let replies: readonly string[] = [];
     const obstacle = attempts.run(
       () => void (replies = runCalls(context, part.calls, part.protocol)),

@@ -295,3 +295,30 @@ test.each([
   for (const heal of heals) heal();
   expect(talk.ask().at(-1)).toBe(`[${reply}, ${reply}]`);
 });
+
+/** Runs a transaction whose home is prepared late, so that the other shard's key expires after the trial of `line`. */
+function withExpiryAfterTrial(line) {
+  const { gateway, talk, whole, world } = siteOf(1, { "response-timeout": "5000" });
+  const [home, other] = world.shards.map(({ leader }) => leader);
+  talk.ask("MSET {a}warm 1 {b}warm 1");
+  whole.run(1000);
+  talk.ask("SET {b}k 5 PX 130");
+  const heals = [other, home].map(({ name }) => whole.network.cut(gateway.name, name));
+  talk.send("MULTI", "SET {a}k v", line, "EXEC");
+  // The coordinator gives the second shard twice as long as the first has taken.
+  whole.run(100);
+  heals[0]();
+  whole.run(60);
+  expect([isPrepared(home), isPrepared(other)]).toEqual([false, true]);
+  heals[1]();
+  const reply = talk.ask().at(-1).slice(0, 10);
+  return [reply, ...talk.ask("EXISTS {a}k"), gateway.serving.gateway.coordinator.counts.retries];
+}
+
+test("a key that expires after the trial of its part lets no limit split the transaction", () => {
+  expect(withExpiryAfterTrial("BF.RESERVE {b}k 0.001 1000000000")).toEqual(["-EXECABORT", "0", 1]);
+});
+
+test("if the part fits without that key too, the transaction is not prepared again", () => {
+  expect(withExpiryAfterTrial("INCR {b}k")).toEqual(["[OK, 1]", "1", 0]);
+});

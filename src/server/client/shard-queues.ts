@@ -214,9 +214,11 @@ export class ShardQueues {
   #retryInOrder(): void {
     const places = this.#places;
     const lastWrite = places.findLastIndex(({ answer, request }) => answer !== null && request.isWrite);
+    // The command was on its way when those behind it were refused.
+    const error = places[lastWrite]?.answer === earlierCommandFailed ? earlierCommandFailed : notServed;
     const unsent: ShardPlace[] = [];
     for (const [at, place] of places.entries()) {
-      if (place.isReturned && at < lastWrite) place.answer = place.refusal ?? notServed;
+      if (place.isReturned && at < lastWrite) place.answer = place.refusal ?? error;
       else if (place.answer === null || (unsent.length > 0 && at > lastWrite)) {
         place.clearAttempt();
         unsent.push(place);

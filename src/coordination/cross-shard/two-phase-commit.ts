@@ -57,6 +57,7 @@ import { awaitEvictions, type WrittenShard } from "./eviction-waits.ts";
 import { growthLimitsOf } from "../../shard-entries/cross-shard/growth-limits.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { homeForPop, homeReplyLimitOf, refusalOfReply, travelBytesMaxOf } from "./held-replies.ts";
+import { repeatOutdatedTrials } from "./outdated-trials.ts";
 import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
 import { idDigits, type Rounds } from "./rounds.ts";
 import { abortOn, ask, askAll, callsOf, decoded, rulesOfAllShards } from "./session.ts";
@@ -135,7 +136,9 @@ export class TwoPhaseCommit {
     if (hasGivenUp) rounds?.waitedTooLong();
     // The last round may have locks on shards that this one does not need.
     rounds?.release();
-    const objection = hasGivenUp ? "contended" : (failure ?? this.#objection());
+    const objection =
+      (hasGivenUp ? "contended" : (failure ?? this.#objection())) ??
+      (yield* repeatOutdatedTrials(this.attempt, this.id, this.#prepared, this.#atMs));
     if (objection !== null) return this.#end(objection);
     const { tryParts } = this.attempt;
     const tried = tryParts === undefined ? null : yield* tryParts(this.id, this.#findings.clockMs);
@@ -462,9 +465,14 @@ export class TwoPhaseCommit {
     return this.#end("next");
   }
 
+  /** The time of the transaction, once all shards are prepared. */
+  get #atMs(): number {
+    return this.#findings.rounds?.atMs || this.#findings.clockMs;
+  }
+
   #endingOf(shardId: ShardId, { runsSteps, late }: Verdict): Ending {
     return {
-      atMs: this.#findings.rounds?.atMs || this.#findings.clockMs,
+      atMs: this.#atMs,
       runsPart: runsSteps,
       calls: stepsOf(late, shardId),
       pieces: [],

@@ -174,6 +174,8 @@ export interface Prepared {
   readonly limit?: GrowthLimit | undefined;
   /** The size of the replies when the calls were tried. It is written first, and only for a request with a reply limit. */
   readonly replyBytes?: number | undefined;
+  /** For `Prepare.fixesPermissions`: the part's trial holds only for earlier times. It is written behind `permissionsCrc`. */
+  readonly triedUntilMs?: number | undefined;
   /** For `Prepare.fixesPermissions`: the CRC-32 of those permissions. It is written behind `replyBytes`. */
   readonly permissionsCrc?: number | undefined;
 }
@@ -323,6 +325,7 @@ export function readPrepare(reader: TextReader, id: string): Prepare {
 }
 
 const replyBytesWord = "reply-bytes";
+const triedUntilWord = "tried-until";
 const lacksDiskWord = "lacks-disk";
 const noStubs: Prepared["stubbed"] = { stubs: [], guessedBytes: 0 };
 
@@ -331,6 +334,7 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
   const writer = new TextWriter();
   if (prepared.replyBytes !== undefined) writer.text(replyBytesWord).number(prepared.replyBytes);
   if (prepared.permissionsCrc !== undefined) writer.text(permissionsWord).number(prepared.permissionsCrc);
+  if (prepared.triedUntilMs !== undefined) writer.text(triedUntilWord).number(prepared.triedUntilMs);
   writer.text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
   writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
   writer.keys(prepared.existing).textList(prepared.owners);
@@ -351,8 +355,10 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
 export function readPrepared(reader: TextReader): Prepared {
   const replyBytes = reader.skips(replyBytesWord) ? reader.number() : undefined;
   const permissionsCrc = reader.skips(permissionsWord) ? reader.number() : undefined;
+  const triedUntilMs = reader.skips(triedUntilWord) ? reader.number() : undefined;
   const outcome = reader.text();
   const prepared: Prepared = {
+    ...(triedUntilMs !== undefined && { triedUntilMs }),
     ...(replyBytes !== undefined && { replyBytes }),
     ...(permissionsCrc !== undefined && { permissionsCrc }),
     outcome: outcome === "prepared" || outcome === "changed" ? outcome : "stale",

@@ -17,6 +17,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { TransactionBudget } from "../../engine/limits/limit.ts";
 import { type Opening, readUsedKeys } from "./messages.ts";
 import { actualReplyBytesMax, mayExceedReplyLimit, mayReplyTooMuch } from "./pipelines.ts";
+import type { FoundCall } from "../../engine/slots/footprint.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import { followClock } from "../../keyspace/reset-record.ts";
 
@@ -113,7 +114,12 @@ function isBoundary({ args }: InnerCall): boolean {
 }
 
 /** Runs calls that are permitted already, within one limit on the work of each transaction. Returns their encoded replies. */
-export function runCalls(context: DataContext, calls: readonly InnerCall[], protocol: 2 | 3): string[] {
+export function runCalls(
+  context: DataContext,
+  calls: readonly InnerCall[],
+  protocol: 2 | 3,
+  ran?: (call: FoundCall) => void,
+): string[] {
   let budget = new TransactionBudget(context);
   let bytes = 0;
   buffer.protocol = protocol;
@@ -128,7 +134,10 @@ export function runCalls(context: DataContext, calls: readonly InnerCall[], prot
     if (found.kind === "error") buffer.error(found.text);
     else if (found.command.scope !== "data" || (found.isWrite && (found.isForNodes || !context.isLogged)))
       buffer.error(errorFor.unknownCommand(args));
-    else budget.execute({ command: found.command, args }, dbIndex, buffer);
+    else {
+      budget.execute({ command: found.command, args }, dbIndex, buffer);
+      ran?.({ command: found.command, args, dbIndex });
+    }
     bytes += buffer.sizeBytes;
     return byteStringOf(buffer.takeAll());
   });

@@ -33,9 +33,9 @@ import {
 } from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
 import { bytesOfTexts, type NamedKey, TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
+import { canBeRolledBack, type PartTrial, storedPartOf, tryPart } from "./stored-parts.ts";
 import { selectValues } from "./stubs.ts";
 import { piecesOf, refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
-import { notTried, trialOf } from "./trials.ts";
 import { withLinkedKeys } from "../../engine/slots/linked-keys.ts";
 
 export const prepareCommand = dataCommand({
@@ -67,11 +67,15 @@ export const prepareCommand = dataCommand({
       return reply.error(workErrorFor.replyNotHeld(replyBytesMax));
     const found = outcome === "prepared" ? lock(context, shard, prepare, probes) : nothingFound;
     const trial = outcome === "prepared" ? trialOf(context, shard, prepare) : notTried;
-    const { failure: needs, replies } = trial;
-    const expiryMs = earliestOf([found.expiryMs, trial.expiryMs]);
+    const { failure: needs, replies, untilMs } = trial;
+    const triedUntilMs =
+      prepare.fixesPermissions === true && Number.isSafeInteger(untilMs) ? untilMs : undefined;
     const replyBytes = replyBytesMax === undefined ? undefined : bytesOfTexts(replies);
     if (typeof needs !== "string")
-      return answerTexts(reply, preparedTexts({ outcome, clockMs, ...found, expiryMs, needs, replyBytes }));
+      return answerTexts(
+        reply,
+        preparedTexts({ outcome, clockMs, ...found, needs, replyBytes, triedUntilMs }),
+      );
     shard.transactions.end(prepare.id, false, keyspace.clockMs);
     reply.error(needs);
   },
@@ -80,6 +84,8 @@ export const prepareCommand = dataCommand({
 type Found = Omit<Prepared, "outcome" | "clockMs">;
 
 const nothingFound: Found = { expiryMs: 0, probes: [], sentBytes: 0, pieces: [], existing: [], owners: [] };
+
+const notTried: PartTrial = { replies: [], failure: null, untilMs: Infinity };
 
 function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string | null {
   const { keyspace, caller } = context;
@@ -183,9 +189,9 @@ function reportOf(context: DataContext, shard: Shard, prepare: Prepare): Omit<Fo
   const expiries = [
     firstExpiryOf(keyspace, [...prepare.watched, ...probed, ...overwritten]),
     asOfMsOf(prepare) === 0 ? (selection?.emptyAtMs ?? 0) : 0,
-  ];
+  ].filter((expiryMs) => expiryMs !== 0);
   return {
-    expiryMs: earliestOf(expiries),
+    expiryMs: expiries.length === 0 ? 0 : Math.min(...expiries),
     sentBytes,
     pieces:
       sentBytes <= prepare.sentBytesMax ? piecesOf(keyspace, [...sent, ...(selection?.whole ?? [])]) : [],
@@ -202,10 +208,16 @@ function reportOf(context: DataContext, shard: Shard, prepare: Prepare): Omit<Fo
   };
 }
 
-/** 0 stands for never, also in the result. */
-function earliestOf(timesMs: readonly number[]): number {
-  const known = timesMs.filter((timeMs) => timeMs !== 0);
-  return known.length === 0 ? 0 : Math.min(...known);
+/** As `tryPart`, if the coordinator has asked for that, or a limit might stop the part when the transaction is decided already. */
+function trialOf(context: DataContext, shard: Shard, prepare: Prepare): PartTrial {
+  const { calls, home, id, isPipeline, trialAtMs = 0 } = prepare;
+  const runsWhenDecided = home !== shard.id && !isPipeline && calls.length > 0;
+  const isForLimits = runsWhenDecided && context.attempts.needsLimits && canBeRolledBack(context, calls);
+  if (trialAtMs === 0 && !isForLimits) return notTried;
+  const part = storedPartOf(id, shard.transactions.prepared.get(id)!, context.keyspace.level);
+  const result = tryPart(context, part, trialAtMs || context.keyspace.clockMs, trialAtMs !== 0);
+  if (result.failure === null) shard.transactions.reserveMemory(id, context.room.peakBytes);
+  return result;
 }
 
 /** The earliest expiry time of the keys and their fields; 0 if none has a TTL. */

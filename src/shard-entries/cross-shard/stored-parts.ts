@@ -7,8 +7,9 @@ import { rulesAt } from "../../base/level-rules.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { definitionOf } from "../../engine/permissions/users.ts";
 import { mayReachOtherKeys, type Obstacle, type PartScope } from "../../engine/slots/attempts.ts";
-import { foundCalls } from "../../engine/slots/footprint.ts";
-import { TextReader } from "../../engine/slots/text-lists.ts";
+import { type FoundCall, foundCalls, namedKeysOf } from "../../engine/slots/footprint.ts";
+import { type NamedKey, TextReader } from "../../engine/slots/text-lists.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import { type PreparedPart, roundOf, saysNoMemory } from "../../shard-state/transactions.ts";
 import { hasPatternKeys } from "./gathering.ts";
@@ -16,6 +17,7 @@ import { type Ending, type Needs, type PartCalls, readPartCalls } from "./messag
 import { runCalls } from "./parts.ts";
 import { runTriedCalls } from "./pipelined-scripts.ts";
 import { runSeparately } from "./pipelines.ts";
+import { lastFieldExpiryOf } from "./stubs.ts";
 import { removeTravelled, storeExpiry, storePieces } from "./travelling-values.ts";
 
 export interface StoredPart extends PartCalls, PreparedPart {
@@ -28,6 +30,12 @@ export interface PartResult {
   readonly replies: readonly string[];
   /** If it was rolled back: what it has lacked, or the error of the transaction. */
   readonly failure: Needs | string | null;
+}
+
+/** The result of a trial. */
+export interface PartTrial extends PartResult {
+  /** From this time on, a key of the part has expired, so a trial for the limits no longer holds. Infinity for never. */
+  readonly untilMs: number;
 }
 
 /** Decodes what RAFT.PREPARE has stored. */
@@ -100,23 +108,30 @@ export function runPart(
   });
 }
 
-/** Runs a part and rolls it back; unless it `isForKeys`, only for the limits. */
-export function tryPart(
-  context: DataContext,
-  part: StoredPart,
-  atMs: number,
-  isForKeys: boolean,
-): PartResult {
-  const { attempts, keyspace } = context;
+/** Runs a part as of `atMs` and rolls it back; unless it `isForKeys`, only for the limits. */
+export function tryPart(context: DataContext, part: StoredPart, atMs: number, isForKeys: boolean): PartTrial {
+  const { attempts, commands, keyspace } = context;
   return context.within(scopeOf(context, part, atMs, keyspace.shard!.id), () => {
-    const options = { isForKeys, keeps: () => false };
     let replies: readonly string[] = [];
+    let untilMs = Infinity;
+    // A call may remove a TTL, and may set one that is due by the time of the real run.
+    const watch = (call: FoundCall): void => {
+      for (const key of namedKeysOf(call)) untilMs = Math.min(untilMs, endOf(keyspace, key));
+    };
+    if (!isForKeys) foundCalls(commands, part.calls).forEach(watch);
     const obstacle = attempts.run(
-      () => void (replies = runCalls(context, part.calls, part.protocol)),
-      options,
+      () => void (replies = runCalls(context, part.calls, part.protocol, isForKeys ? undefined : watch)),
+      { isForKeys, keeps: () => false },
     );
-    return { replies, failure: failureOf(attempts.ofTransaction(obstacle)) };
+    return { replies, failure: failureOf(attempts.ofTransaction(obstacle)), untilMs };
   });
+}
+
+/** When the key will be gone; Infinity if it is missing, or has no such time. */
+function endOf(keyspace: Keyspace, named: NamedKey): number {
+  const entry = keyspace.db(named.dbIndex).peek(named.key, true);
+  if (entry === undefined) return Infinity;
+  return Math.min(entry.expireAtMs || Infinity, lastFieldExpiryOf(keyspace, named, entry));
 }
 
 /** A savepoint does not cover the commands that no client's transaction may have, such as those on pins. They have checked the shards in advance. */

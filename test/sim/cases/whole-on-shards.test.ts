@@ -296,15 +296,20 @@ test.each([
   expect(talk.ask().at(-1)).toBe(`[${reply}, ${reply}]`);
 });
 
-/** Runs a transaction whose home is prepared late, so that the other shard's key expires after the trial of `line`. */
-function withExpiryAfterTrial(line) {
+/** Runs a transaction whose home is prepared late, so that the other shard's key expires after the trial of its commands. */
+function withExpiryAfterTrial(linesFor, ttl = "PX 130") {
   const { gateway, talk, whole, world } = siteOf(1, { "response-timeout": "5000" });
   const [home, other] = world.shards.map(({ leader }) => leader);
   talk.ask("MSET {a}warm 1 {b}warm 1");
   whole.run(1000);
-  talk.ask("SET {b}k 5 PX 130");
+  talk.ask(`SET {b}k 5 ${ttl}`);
   const heals = [other, home].map(({ name }) => whole.network.cut(gateway.name, name));
-  talk.send("MULTI", "SET {a}k v", line, "EXEC");
+  talk.send(
+    "MULTI",
+    "SET {a}k v",
+    ...linesFor(Math.floor(other.process.node.keyspace.clockMs) + 130),
+    "EXEC",
+  );
   // The coordinator gives the second shard twice as long as the first has taken.
   whole.run(100);
   heals[0]();
@@ -315,10 +320,17 @@ function withExpiryAfterTrial(line) {
   return [reply, ...talk.ask("EXISTS {a}k"), gateway.serving.gateway.coordinator.counts.retries];
 }
 
+const tooLarge = "BF.RESERVE {b}k 0.001 1000000000";
+const withOwnExpiry = (atMs) => [`PEXPIREAT {b}k ${atMs}`, tooLarge, "PERSIST {b}k"];
+
 test("a key that expires after the trial of its part lets no limit split the transaction", () => {
-  expect(withExpiryAfterTrial("BF.RESERVE {b}k 0.001 1000000000")).toEqual(["-EXECABORT", "0", 1]);
+  expect(withExpiryAfterTrial(() => [tooLarge])).toEqual(["-EXECABORT", "0", 0]);
+});
+
+test("nor does an expiry time that the part sets and removes by itself", () => {
+  expect(withExpiryAfterTrial(withOwnExpiry, "")).toEqual(["-EXECABORT", "0", 0]);
 });
 
 test("if the part fits without that key too, the transaction is not prepared again", () => {
-  expect(withExpiryAfterTrial("INCR {b}k")).toEqual(["[OK, 1]", "1", 0]);
+  expect(withExpiryAfterTrial(() => ["INCR {b}k"])).toEqual(["[OK, 1]", "1", 0]);
 });

@@ -111,12 +111,17 @@ export function executionsOf(
     executeSeparately.call(this, call, reply);
   };
   try {
+    const deniedSteps = new Set<string>();
     const all = [...byShard].flatMap(([id, times]) => {
       const reference = world.invariants.referenceOf(id);
       replay = reference.begun(new LogReplay(pipelines, partClocks));
+      replay.denied = (step) => deniedSteps.add(step);
       return replay.replay(reference.entries, times, (term, index) => appended.get(`${id} ${term} ${index}`));
     });
-    const byStep = Map.groupBy(all, ({ servedBy }) => servedBy);
+    const byStep = Map.groupBy(
+      all.filter(({ step }) => !deniedSteps.has(step)),
+      ({ servedBy }) => servedBy,
+    );
     const withServed = (one: Execution) =>
       [one, ...((one.step && byStep.get(one.step)) ?? [])].map((each) =>
         Object.assign(each, { atMs: one.atMs }),
@@ -132,6 +137,8 @@ const ignore = (): void => undefined;
 export class LogReplay extends StateMachine {
   /** How many steps of a pipeline the running command has begun. */
   stepCount = 0;
+  /** Below the rule `fixesPermissions`, only the shards that have heard of a user's deletion deny its steps of a pipeline. */
+  denied: (step: string) => void = ignore;
   readonly #pipelines;
   /** By the ids of the transaction and the shard: a pipeline that was not tried runs at the time of each shard. */
   readonly #partClocks: Map<string, number>;
@@ -207,6 +214,8 @@ export class LogReplay extends StateMachine {
     const endsPart = command.name === "raft.commit" || command.name === "raft.finish";
     const part = endsPart ? `${args[2]} ${this.keyspace.shard.id}` : null;
     if (endsPart) this.#partClocks.getOrInsert(part, this.keyspace.clockMs);
+    for (const [at, each] of ((endsPart && decoded({ reply }, readOutcome)?.replies) || []).entries())
+      if (isDenial(each)) this.denied(`${part} ${at + 1}`);
     if (waiterId !== 0) this.#blocked.set(waiterId, { args, dbIndex });
     if (command.name === "raft.prepare") this.#prepare(args);
     else if (command.name === "raft.commit") this.#commit(args, reply);
@@ -246,9 +255,9 @@ export class LogReplay extends StateMachine {
     // A COMMIT may be repeated.
     if (checked === null) return;
     this.#prepared.set(id, null);
-    if (outcome.replies.length > 0 && outcome.replies.every(isDenial)) return;
-    const { atMs, triedCount } = endings.get(this.keyspace.shard.id);
     const steps = this.#pipelines.get(id);
+    if (steps === undefined && outcome.replies.length > 0 && outcome.replies.every(isDenial)) return;
+    const { atMs, triedCount } = endings.get(this.keyspace.shard.id);
     const common = { kind: "write", atMs: this.#atMs, level: this.keyspace.level } as const;
     const hasTransferred = gathered.length > 0;
     if (steps === undefined)

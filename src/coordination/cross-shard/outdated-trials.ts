@@ -1,5 +1,5 @@
-// A shard tries its part at its own time, and runs it at the transaction's, which may be later. If a key expires in between, a limit could
-// stop the real run. So that shard tries its part again, under the same locks.
+// A shard tries its part at its own time, and runs it at the transaction's, which may be later, or earlier in a later round. If a key
+// expires in between, a limit could stop the real run. So that shard tries its part again, under the same locks.
 
 import type { Task } from "../../base/task.ts";
 import type { Prepared } from "../../shard-entries/cross-shard/messages.ts";
@@ -15,7 +15,9 @@ export function* repeatOutdatedTrials(
   prepared: Map<ShardId, Prepared>,
   atMs: number,
 ): Task<AttemptResult | null> {
-  const outdated = [...prepared].filter(([, { triedUntilMs = Infinity }]) => triedUntilMs <= atMs);
+  const outdated = [...prepared].filter(
+    ([, { clockMs, triedUntilMs }]) => triedUntilMs !== undefined && (atMs < clockMs || atMs >= triedUntilMs),
+  );
   if (outdated.length === 0) return null;
   const { clock, config, replyBytesMax } = session;
   const untilMs = clock.monotonicMs() + config.get("election-timeout");

@@ -174,7 +174,7 @@ export interface Prepared {
   readonly limit?: GrowthLimit | undefined;
   /** The size of the replies when the calls were tried. It is written first, and only for a request with a reply limit. */
   readonly replyBytes?: number | undefined;
-  /** For `Prepare.fixesPermissions`: the part's trial holds only for earlier times. It is written behind `permissionsCrc`. */
+  /** For `Prepare.fixesPermissions`: the part's trial holds from `clockMs` until this time. It is written behind `permissionsCrc`. */
   readonly triedUntilMs?: number | undefined;
   /** For `Prepare.fixesPermissions`: the CRC-32 of those permissions. It is written behind `replyBytes`. */
   readonly permissionsCrc?: number | undefined;

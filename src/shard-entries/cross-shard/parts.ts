@@ -113,12 +113,15 @@ function isBoundary({ args }: InnerCall): boolean {
   return args.length === 0;
 }
 
-/** Runs calls that are permitted already, within one limit on the work of each transaction. Returns their encoded replies. */
+/**
+ * Runs calls that are permitted already, within one limit on the work of each transaction. Returns their encoded replies. `watch` is called before
+ * and after each.
+ */
 export function runCalls(
   context: DataContext,
   calls: readonly InnerCall[],
   protocol: 2 | 3,
-  ran?: (call: FoundCall) => void,
+  watch?: (call: FoundCall) => void,
 ): string[] {
   let budget = new TransactionBudget(context);
   let bytes = 0;
@@ -135,8 +138,10 @@ export function runCalls(
     else if (found.command.scope !== "data" || (found.isWrite && (found.isForNodes || !context.isLogged)))
       buffer.error(errorFor.unknownCommand(args));
     else {
-      budget.execute({ command: found.command, args }, dbIndex, buffer);
-      ran?.({ command: found.command, args, dbIndex });
+      const call = { command: found.command, args, dbIndex };
+      watch?.(call);
+      budget.execute(call, dbIndex, buffer);
+      watch?.(call);
     }
     bytes += buffer.sizeBytes;
     return byteStringOf(buffer.takeAll());

@@ -3,7 +3,6 @@
 
 import { assert } from "../../base/assert.ts";
 import { hasChanged } from "../../engine/transactions/watch-tokens.ts";
-import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { shortageError } from "../../engine/limits/memory-guard.ts";
 import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
@@ -13,7 +12,6 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { workErrorFor } from "../../resp/work-errors.ts";
 import { levelOfShard } from "../../shard-state/remote-levels.ts";
 import type { Shard } from "../../shard-state/shard.ts";
-import { HashValue } from "../../values/hash/hash-value.ts";
 import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { permissionsOfCaller } from "../../engine/permissions/users.ts";
@@ -32,8 +30,8 @@ import {
   writePartCalls,
 } from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
-import { bytesOfTexts, type NamedKey, TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
-import { canBeRolledBack, type PartTrial, storedPartOf, tryPart } from "./stored-parts.ts";
+import { bytesOfTexts, TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
+import { canBeRolledBack, firstExpiryOf, type PartTrial, storedPartOf, tryPart } from "./stored-parts.ts";
 import { selectValues } from "./stubs.ts";
 import { piecesOf, refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
 import { withLinkedKeys } from "../../engine/slots/linked-keys.ts";
@@ -68,8 +66,7 @@ export const prepareCommand = dataCommand({
     const found = outcome === "prepared" ? lock(context, shard, prepare, probes) : nothingFound;
     const trial = outcome === "prepared" ? trialOf(context, shard, prepare) : notTried;
     const { failure: needs, replies, untilMs } = trial;
-    const triedUntilMs =
-      prepare.fixesPermissions === true && Number.isSafeInteger(untilMs) ? untilMs : undefined;
+    const triedUntilMs = prepare.fixesPermissions === true ? untilMs : undefined;
     const replyBytes = replyBytesMax === undefined ? undefined : bytesOfTexts(replies);
     if (typeof needs !== "string")
       return answerTexts(
@@ -85,7 +82,7 @@ type Found = Omit<Prepared, "outcome" | "clockMs">;
 
 const nothingFound: Found = { expiryMs: 0, probes: [], sentBytes: 0, pieces: [], existing: [], owners: [] };
 
-const notTried: PartTrial = { replies: [], failure: null, untilMs: Infinity };
+const notTried: PartTrial = { replies: [], failure: null };
 
 function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string | null {
   const { keyspace, caller } = context;
@@ -189,7 +186,7 @@ function reportOf(context: DataContext, shard: Shard, prepare: Prepare): Omit<Fo
   const expiries = [
     firstExpiryOf(keyspace, [...prepare.watched, ...probed, ...overwritten]),
     asOfMsOf(prepare) === 0 ? (selection?.emptyAtMs ?? 0) : 0,
-  ].filter((expiryMs) => expiryMs !== 0);
+  ].filter((expiryMs) => expiryMs !== 0 && Number.isSafeInteger(expiryMs));
   return {
     expiryMs: expiries.length === 0 ? 0 : Math.min(...expiries),
     sentBytes,
@@ -218,16 +215,4 @@ function trialOf(context: DataContext, shard: Shard, prepare: Prepare): PartTria
   const result = tryPart(context, part, trialAtMs || context.keyspace.clockMs, trialAtMs !== 0);
   if (result.failure === null) shard.transactions.reserveMemory(id, context.room.peakBytes);
   return result;
-}
-
-/** The earliest expiry time of the keys and their fields; 0 if none has a TTL. */
-function firstExpiryOf(keyspace: Keyspace, keys: readonly NamedKey[]): number {
-  let firstMs = Infinity;
-  for (const { dbIndex, key } of keys) {
-    const entry = keyspace.db(dbIndex).peek(key, true);
-    const hash = entry?.type === "hash" ? entry.value : null;
-    const fieldMs = hash instanceof HashValue ? hash.deadlines?.earliestMs : undefined;
-    firstMs = Math.min(firstMs, entry?.expireAtMs || Infinity, fieldMs ?? Infinity);
-  }
-  return Number.isSafeInteger(firstMs) ? firstMs : 0;
 }

@@ -17,7 +17,6 @@ import { type Ending, type Needs, type PartCalls, readPartCalls } from "./messag
 import { runCalls } from "./parts.ts";
 import { runTriedCalls } from "./pipelined-scripts.ts";
 import { runSeparately } from "./pipelines.ts";
-import { lastFieldExpiryOf } from "./stubs.ts";
 import { removeTravelled, storeExpiry, storePieces } from "./travelling-values.ts";
 
 export interface StoredPart extends PartCalls, PreparedPart {
@@ -34,8 +33,8 @@ export interface PartResult {
 
 /** The result of a trial. */
 export interface PartTrial extends PartResult {
-  /** From this time on, a key of the part has expired, so a trial for the limits no longer holds. Infinity for never. */
-  readonly untilMs: number;
+  /** For a trial for the limits: from this time on, a key or field of the part has expired, so that the trial no longer holds. */
+  readonly untilMs?: number | undefined;
 }
 
 /** Decodes what RAFT.PREPARE has stored. */
@@ -110,28 +109,40 @@ export function runPart(
 
 /** Runs a part as of `atMs` and rolls it back; unless it `isForKeys`, only for the limits. */
 export function tryPart(context: DataContext, part: StoredPart, atMs: number, isForKeys: boolean): PartTrial {
-  const { attempts, commands, keyspace } = context;
+  const { attempts, keyspace } = context;
   return context.within(scopeOf(context, part, atMs, keyspace.shard!.id), () => {
     let replies: readonly string[] = [];
-    let untilMs = Infinity;
+    let untilMs = Number.MAX_SAFE_INTEGER;
     // A call may remove a TTL, and may set one that is due by the time of the real run.
     const watch = (call: FoundCall): void => {
-      for (const key of namedKeysOf(call)) untilMs = Math.min(untilMs, endOf(keyspace, key));
+      untilMs = Math.min(untilMs, firstExpiryOf(keyspace, namedKeysOf(call)));
     };
-    if (!isForKeys) foundCalls(commands, part.calls).forEach(watch);
     const obstacle = attempts.run(
       () => void (replies = runCalls(context, part.calls, part.protocol, isForKeys ? undefined : watch)),
       { isForKeys, keeps: () => false },
     );
-    return { replies, failure: failureOf(attempts.ofTransaction(obstacle)), untilMs };
+    return {
+      replies,
+      failure: failureOf(attempts.ofTransaction(obstacle)),
+      untilMs: isForKeys ? undefined : untilMs,
+    };
   });
 }
 
-/** When the key will be gone; Infinity if it is missing, or has no such time. */
-function endOf(keyspace: Keyspace, named: NamedKey): number {
-  const entry = keyspace.db(named.dbIndex).peek(named.key, true);
-  if (entry === undefined) return Infinity;
-  return Math.min(entry.expireAtMs || Infinity, lastFieldExpiryOf(keyspace, named, entry));
+/** The earliest expiry time of the keys and their fields; Infinity if none has a TTL. */
+export function firstExpiryOf(keyspace: Keyspace, keys: readonly NamedKey[]): number {
+  let firstMs = Infinity;
+  for (const { dbIndex, key } of keys) {
+    const database = keyspace.db(dbIndex);
+    const entry = database.peek(key, true);
+    if (entry !== undefined)
+      firstMs = Math.min(
+        firstMs,
+        entry.expireAtMs || Infinity,
+        database.fieldExpiryAt(key, 0)?.atMs ?? Infinity,
+      );
+  }
+  return firstMs;
 }
 
 /** A savepoint does not cover the commands that no client's transaction may have, such as those on pins. They have checked the shards in advance. */

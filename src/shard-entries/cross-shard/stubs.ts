@@ -74,7 +74,7 @@ export function selectValues(
 }
 
 /** Infinity unless it is a hash all of whose fields have a TTL. */
-export function lastFieldExpiryOf(keyspace: Keyspace, { dbIndex, key }: NamedKey, entry: KeyEntry): number {
+function lastFieldExpiryOf(keyspace: Keyspace, { dbIndex, key }: NamedKey, entry: KeyEntry): number {
   const database = keyspace.db(dbIndex);
   const hash = database.fieldExpiryAt(key, 0) === null ? null : entry.value;
   return (hash instanceof HashValue ? database.fieldExpiryAt(key, hash.size - 1)?.atMs : null) ?? Infinity;

@@ -321,6 +321,10 @@ function withExpiryAfterTrial(linesFor, ttl = "PX 130") {
 }
 
 const tooLarge = "BF.RESERVE {b}k 0.001 1000000000";
+const withFieldExpiry = (atMs) =>
+  `DEL {b}k, HSET {b}k f 1 g 1, HPEXPIREAT {b}k ${atMs} FIELDS 1 f, HPERSIST {b}k FIELDS 1 f, HDEL {b}k g, ${tooLarge}`.split(
+    ", ",
+  );
 const withOwnExpiry = (atMs) => [`PEXPIREAT {b}k ${atMs}`, tooLarge, "PERSIST {b}k"];
 
 test("a key that expires after the trial of its part lets no limit split the transaction", () => {
@@ -329,6 +333,10 @@ test("a key that expires after the trial of its part lets no limit split the tra
 
 test("nor does an expiry time that the part sets and removes by itself", () => {
   expect(withExpiryAfterTrial(withOwnExpiry, "")).toEqual(["-EXECABORT", "0", 0]);
+});
+
+test("nor does a field that expires", () => {
+  expect(withExpiryAfterTrial(withFieldExpiry, "")).toEqual(["-EXECABORT", "0", 0]);
 });
 
 test("if the part fits without that key too, the transaction is not prepared again", () => {

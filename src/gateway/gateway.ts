@@ -199,6 +199,7 @@ export class Gateway implements Forwarder {
     this.links.remember();
     this.proxy.tick();
     this.#unheard.tick();
+    this.#home.tick();
     this.logins.poll();
     this.#tellStatus();
     events.changed(true);

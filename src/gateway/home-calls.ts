@@ -24,8 +24,8 @@ export class HomeCalls implements ShardLeaders {
   readonly #options: HomeCallsOptions;
   /** The callers of `catchUp` in this turn. */
   readonly #catchingUp: ((hasCaughtUp: boolean) => void)[] = [];
-  /** When the home last had a leader, on the monotonic clock. */
-  #ledMs = -Infinity;
+  /** Since when the home is known to have no leader, on the monotonic clock; Infinity while it has one. */
+  #leaderlessSinceMs = -Infinity;
 
   constructor(options: HomeCallsOptions) {
     const { config, links } = options;
@@ -46,12 +46,19 @@ export class HomeCalls implements ShardLeaders {
     });
   }
 
+  /** To be called periodically. */
+  tick(): void {
+    const { clock, links } = this.#options;
+    this.#leaderlessSinceMs =
+      links.homeLink() === 0 ? Math.min(this.#leaderlessSinceMs, clock.monotonicMs()) : Infinity;
+  }
+
   /** As `ClusterPort.catchUp`. Once the leader has been missing for a while, it returns false at once. */
   catchUp(done: (hasCaughtUp: boolean) => void): boolean {
     const { clock, config, links } = this.#options;
     const waitMs = config.get("election-timeout") / 2;
-    if (links.homeLink() !== 0) this.#ledMs = clock.monotonicMs();
-    else if (clock.monotonicMs() - this.#ledMs >= waitMs) return false;
+    this.tick();
+    if (clock.monotonicMs() - this.#leaderlessSinceMs >= waitMs) return false;
     if (this.#catchingUp.push(done) > 1) return true;
     clock.endOfTurn(() => {
       const callers = this.#catchingUp.splice(0);

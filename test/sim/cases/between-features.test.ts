@@ -560,3 +560,25 @@ test("a write that is lost on its way to another shard is sent again, although t
   expect(client.ask("GET {b}count")).toEqual(["2", "2"]);
   expect(world.shards[1].leader).toBe(remote);
 });
+
+test("UNSUBSCRIBE on an idle gateway waits for the next leader, which has an earlier message", () => {
+  const { world, whole, leader, network } = worldOf({ settings: { "election-timeout": "1000" } });
+  const gateway = world.addGateway();
+  const subscriber = whole.connect(gateway.name);
+  subscriber.send(["HELLO", "3"], () => undefined);
+  subscriber.send(["SUBSCRIBE", "news"], null);
+  whole.run(2000);
+  network.cut(leader.name, gateway.name);
+  expect(world.talk(leader).ask("PUBLISH news first")).toEqual(["1"]);
+  leader.kill();
+  while (network.breakOne(new Set([leader.name, gateway.name])));
+  const { links } = gateway.serving.gateway;
+  for (let left = 1000; left > 0 && links.homeLink() !== 0; left--) whole.run(0.05);
+  expect(links.homeLink()).toBe(0);
+  subscriber.send(["UNSUBSCRIBE", "news"], null);
+  whole.run(1000);
+  expect(subscriber.pushes.slice(1).map(textOf)).toEqual([
+    "[message, news, first]",
+    "[unsubscribe, news, 0]",
+  ]);
+});

@@ -95,6 +95,8 @@ interface Scene {
   readonly hasTransferred: boolean;
   /** Since the connection has logged in. */
   readonly wasUserDeleted: boolean;
+  /** The same, but only up to the time of the deviation. */
+  readonly isUserDeleted: boolean;
 }
 
 interface Row {
@@ -326,8 +328,8 @@ const asInRedis: readonly Row[] = [
   },
   {
     deviation: "error",
-    cause: "The client's user is deleted.",
-    holds: ({ error, had }) => notLoggedIn.test(error) && had("revocation"),
+    cause: "The client's user is deleted. A process that is cut off learns that late.",
+    holds: ({ error, isUserDeleted }) => notLoggedIn.test(error) && isUserDeleted,
   },
   {
     deviation: "closed connection",
@@ -454,6 +456,7 @@ export class Causes {
       isLossUnnoticed:
         fromMs <= noticedMs && !isStillThere && !isUnsent && !(connection.hasEndedInput === true && isSpared),
       wasUserDeleted,
+      isUserDeleted: this.had("revocation", [untilEnd[0], toMs]),
       hasTransferred,
       hasWaited: toMs - fromMs >= this.#times.catchUpMs,
     };

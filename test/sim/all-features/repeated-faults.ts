@@ -171,7 +171,10 @@ export function beginShortage(context: FaultContext, hosts, leftMegabytes: reado
 }
 
 function* takeDiskSpace(context: FaultContext): Steps {
-  const machines = someHosts(context, []);
+  const machines = someHosts(context, []).filter(
+    (machine) => context.supervisors.get(machine.name[0])?.budget.allowsFilling(machine) ?? true,
+  );
+  if (machines.length === 0) return;
   const leftBytes = pick(context.random, [0, 0, 10_000, 100_000, megabyte]);
   recordFault(context, "disk-space-taken", machines, `(${leftBytes} bytes left)`);
   const ends = [beginCause(context, "disk", machines), beginCause(context, "server", machines)];

@@ -43,6 +43,10 @@ export class Supervisor {
     this.#restartMsMax = parts.restartMsMax;
   }
 
+  get budget(): FaultBudget {
+    return this.#parts.budget;
+  }
+
   /** The node on `machine`, also while it does not run; 0 when it is none. */
   nodeIdOf(machine: VirtualMachine): number {
     return this.#nodeIds.get(machine) ?? 0;

@@ -278,15 +278,16 @@ export class Checker {
     const isUnknown =
       hasUnknownOutcome(operation) || (mayBeLost && causes.had("restart", [atMs, operation.answeredMs]));
     // During a fault, a node or gateway keeps asking for the reply after its client has gone.
+    const { endedMs, hasLeft } = operation.connection;
     const askedMs = causes.had("server", [atMs, atMs]) ? patienceMs : 0;
-    const untilMs = Math.max(atMs, operation.reply === null ? 0 : operation.answeredMs) + askedMs;
+    const toldMs = operation.reply !== null ? operation.answeredMs : hasLeft ? 0 : endedMs;
+    const untilMs = Math.max(atMs, toldMs) + askedMs;
     // An entry may be committed long after the process that would put its element back has died.
     const hasDied = causes.had("loss", [loggedMs, atMs], operation.connection.target);
     // As in Redis, a client may only have ended its input, so it gets the reply of a pop that has not blocked, however late that runs.
     const isLate = operation.connection.hasLeft && this.#neverBlocked.has(operation);
     const fromMs = isLate ? operation.sentMs : hasDied ? loggedMs : atMs;
     if (isUnknown && (!mayBeLost || causes.explain("lost element", operation, [fromMs, untilMs]))) return;
-    const { endedMs, hasLeft } = operation.connection;
     const end = `the connection was closed at ${endedMs} by the ${hasLeft ? "client" : "server"}`;
     throw new Error(
       `what was taken at ${atMs} has reached no client, and was not put back; ${end}\n  ${describeOperation(operation)}`,

@@ -42,7 +42,7 @@ import { assert } from "../base/assert.ts";
 import { completed, type Sliced } from "../base/slices.ts";
 import { type LogIndex, type Membership, type NodeId, noNode } from "../raft/types.ts";
 import { type Disk, DiskError, type DiskLock, failureOf, type SyncEnded } from "./disk/disk.ts";
-import { DiskReserve, lastResortBytes } from "./disk/disk-reserve.ts";
+import { DiskReserve } from "./disk/disk-reserve.ts";
 import { hardStateOutdated, isDamage, StorageError } from "./errors.ts";
 import { type FormerMember, unknownMember, writeFormerMember } from "./notes/former-member.ts";
 import { founderPromisePath, readFounderPromise, writeFounderPromise } from "./notes/founder-promise.ts";
@@ -400,8 +400,6 @@ export class DataDirectory {
     const files = this.#files;
     if (files === null) throw new Error("there is no node here to install a snapshot");
     const { log, snapshots } = files;
-    // The old segments are freed only after the new one has been made.
-    this.#reserve.release(lastResortBytes);
     log.restartAfter(snapshots.beginInstallation(path, size).point);
     return snapshots.finishInstallation();
   }

@@ -143,6 +143,20 @@ describe("Log.restartAfter()", () => {
     expect(textOf(reopened(disk, 500))).toEqual(textOf(log));
   });
 
+  test("needs no space once it is prepared, and a full disk fails only the preparation", () => {
+    const disk = new MemoryDisk();
+    const log = filledLog(disk);
+    disk.capacityBytes = 0;
+    expect(() => log.prepareRestart()).toThrow("ENOSPC");
+    disk.capacityBytes = Infinity;
+    log.prepareRestart();
+    disk.capacityBytes = 0;
+    log.restartAfter(point);
+    disk.capacityBytes = Infinity;
+    disk.crash(new SeededRandom(2));
+    expect(reopened(disk, 500).firstIndex).toBe(501);
+  });
+
   test("is not confused by a background sync of the old log", () => {
     const disk = new MemoryDisk();
     const log = filledLog(disk);

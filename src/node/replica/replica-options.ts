@@ -26,7 +26,7 @@ export interface ReplicaOptions extends Pick<OpenQueriesOptions, "askFollowers" 
   readonly log: Log;
   readonly room: LogRoom;
   /** As in snapshots/disk-space.ts. */
-  readonly space: { readonly isTight: boolean; readonly missingBytes: number; update(): void };
+  readonly space: { readonly isTight: boolean; readonly missingBytes: number };
   readonly gate: SpaceGate;
   readonly hardState: HardStateFile;
   readonly stateMachine: StateMachine;

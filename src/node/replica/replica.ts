@@ -491,8 +491,6 @@ export class Replica {
     assert(received !== null, "a snapshot that the core was told of");
     this.#receivedSnapshot = null;
     this.#events.truncating();
-    // The size of the new log's first segment depends on it.
-    this.#space.update();
     received.install();
     this.stateMachine.restore(received.state);
     answerUnknown({ requests: this.#runner.abandon(), refusal: null });

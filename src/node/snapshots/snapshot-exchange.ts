@@ -16,6 +16,7 @@ import type { SnapshotHost, SnapshotId, SnapshotSink } from "../../peer/snapshot
 import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { type InstallSnapshot, levelOf, type LogIndex, type NodeId, type Term } from "../../raft/types.ts";
+import { lastResortBytes } from "../../storage/disk/disk-reserve.ts";
 import { DiskError, type DiskFile } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import { snapshotDamaged, SnapshotReader, type SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
@@ -44,7 +45,7 @@ export interface ExchangingMember {
   /** As in repair/state-release.ts. */
   readonly stateRelease: { makeSpace(): boolean; snapshotUnused(): void };
   readonly slowWitnesses: { readonly skippedIndex: LogIndex };
-  readonly space: Pick<DiskSpace, "fit" | "require">;
+  readonly space: Pick<DiskSpace, "fit" | "require" | "update">;
 }
 
 export interface SnapshotExchangeOptions extends Omit<SnapshotSourcesOptions, "prepared"> {
@@ -239,7 +240,8 @@ export class SnapshotExchange implements SnapshotHost {
     const { from, term } = receipt;
     const isInstalled = this.#endsHalt(snapshot)
       ? this.#adopt(incoming, state, size)
-      : member.replica.receiveSnapshot(
+      : this.#makeLogSpace() &&
+        member.replica.receiveSnapshot(
           { kind: "InstallSnapshot", from, to: member.id, term, snapshot },
           { state, install: () => this.#install(incoming, size) },
         );
@@ -253,6 +255,15 @@ export class SnapshotExchange implements SnapshotHost {
       this.#discard(incoming);
       receiver.failed();
     }
+  }
+
+  /** An installation cannot be undone, so it begins only once the new log has its first segment. The old segments are freed later. */
+  #makeLogSpace(): boolean {
+    const { files, member } = this.#options;
+    // The size of that segment depends on it.
+    member.space.update();
+    files.reserve.release(lastResortBytes);
+    return this.#attempt(() => files.log.prepareRestart()) !== null;
   }
 
   #install({ merged, path }: Incoming, size: SnapshotSize): void {

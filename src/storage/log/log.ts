@@ -34,7 +34,7 @@ import { DroppedSegments, type DroppedSegmentsOptions } from "./dropped-segments
 import { type ChainPoint, chainStart, recordSizeBytes } from "./record.ts";
 import { RecordWriter } from "./record-writer.ts";
 import { type RecoveredLog, type RecoveryReport, recoverLog } from "./recovery.ts";
-import { deletedAfter, makeSegment } from "./segment-files.ts";
+import { deletedAfter, makeSegment, segmentFromSpare } from "./segment-files.ts";
 import { SegmentNaming } from "./segment-naming.ts";
 import { fittingCount, limitedSize } from "./segment-room.ts";
 import type { SegmentRow } from "./segment-row.ts";
@@ -91,7 +91,7 @@ export class Log implements LogView {
   #row: SegmentRow;
   readonly #intent: TruncationIntent;
   readonly #dropped: DroppedSegments;
-  #spare: SpareSegment;
+  readonly #spare: SpareSegment;
   /** Of the last segment, or of one before it that is over. */
   #naming: SegmentNaming | null = null;
   #durableIndex: LogIndex;
@@ -112,7 +112,7 @@ export class Log implements LogView {
     this.#row = recovered.row;
     this.#intent = intent;
     this.#dropped = new DroppedSegments(options, (error) => this.#poison(error));
-    this.#spare = this.#newSpare();
+    this.#spare = new SpareSegment(this.#disk, this.directory, (error) => this.#poison(error));
     this.#durableIndex = recovered.row.lastIndex;
   }
 
@@ -492,23 +492,24 @@ export class Log implements LogView {
     this.#checkUsable();
     this.#finishNaming();
     try {
-      this.#spare.discard();
+      const spare = this.#spare.take(Math.min(this.segmentLimitBytes, firstSegmentSizeBytes));
       const { segments } = this.#row;
       for (const { path } of segments) this.#disk.remove(path);
       const place = { disk: this.#disk, directory: this.directory, owner: this.#owner };
-      const path = makeSegment(place, point, Math.min(this.segmentLimitBytes, firstSegmentSizeBytes));
+      const path = segmentFromSpare(place, point, spare);
       this.#row = this.#row.replacedBy(new Segment(this.#disk.open(path), this.#owner));
       for (const { file } of segments) this.#dropped.add(file);
     } catch (error) {
       throw this.#poison(error);
     }
-    this.#spare = this.#newSpare();
     this.#durableIndex = point.index;
     this.#coveredBySync = point.index;
   }
 
-  #newSpare(): SpareSegment {
-    return new SpareSegment(this.#disk, this.directory, (error) => this.#poison(error));
+  /** Allocates the segment for `restartAfter`, which then needs no space. Throws DiskError, after which the log is still usable. */
+  prepareRestart(): void {
+    this.#finishNaming();
+    this.#spare.complete(Math.min(this.segmentLimitBytes, firstSegmentSizeBytes));
   }
 
   // ── Syncing ─────────────────────────────────────────────────────────────────────────────────────────────────────

@@ -18,6 +18,7 @@ import {
   segmentHeaderBytes,
   segmentName,
 } from "./segment.ts";
+import type { SpareFile } from "./spare-segment.ts";
 
 export interface SegmentFile {
   readonly name: string;
@@ -60,6 +61,25 @@ export function makeSegment(
     file.sync();
   } finally {
     file.close();
+  }
+  disk.syncDirectory(directory);
+  return path;
+}
+
+/** As `makeSegment`, from a spare, which it closes. */
+export function segmentFromSpare(
+  { disk, directory, owner }: { readonly disk: Disk; readonly directory: string; readonly owner: Owner },
+  before: ChainPoint,
+  spare: SpareFile,
+): string {
+  const path = `${directory}/${segmentName(before.index + 1)}`;
+  const { file } = spare;
+  try {
+    file.append(segmentHeader(file.sizeBytes, before, owner), 0);
+    file.sync();
+    file.rename(path);
+  } finally {
+    spare.close();
   }
   disk.syncDirectory(directory);
   return path;

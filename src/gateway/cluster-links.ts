@@ -132,6 +132,12 @@ export class ClusterLinks implements ChosenLinks {
     return this.isAgreed ? (this.watches.get(shardId)?.link ?? 0) : 0;
   }
 
+  /** As `linkTo`, but 0 until that leader has been asked for its messages. Only then does its answer to `sync` come behind them. */
+  followedLinkTo(shardId: ShardId): number {
+    const link = this.linkTo(shardId);
+    return link === this.watches.get(shardId)?.followedLink ? link : 0;
+  }
+
   linksBeside(link: number): readonly number[] {
     return this.#watchOfLink.get(link)?.askedLinks ?? [];
   }

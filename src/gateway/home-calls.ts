@@ -14,7 +14,10 @@ import type { ClusterLinks } from "./cluster-links.ts";
 export interface HomeCallsOptions {
   readonly clock: Clock;
   readonly config: Config;
-  readonly links: Pick<ClusterLinks, "confirm" | "home" | "homeLink" | "linkTo" | "requests">;
+  readonly links: Pick<
+    ClusterLinks,
+    "confirm" | "followedLinkTo" | "home" | "homeLink" | "linkTo" | "requests"
+  >;
   readonly remoteShards: CopyCountsOptions["remoteShards"];
 }
 
@@ -63,7 +66,13 @@ export class HomeCalls implements ShardLeaders {
     clock.endOfTurn(() => {
       const callers = this.#catchingUp.splice(0);
       links.requests.askLeader(
-        { link: links.homeLink, args: ["sync"], waitMs, limitsReply: true, confirm: links.confirm },
+        {
+          link: () => links.followedLinkTo(links.home?.id ?? ""),
+          args: ["sync"],
+          waitMs,
+          limitsReply: true,
+          confirm: links.confirm,
+        },
         ({ kind }) => {
           for (const caller of callers) clock.endOfTurn(() => caller(kind === "done"));
         },

@@ -78,6 +78,7 @@ export class ShardStream {
   /** To be called periodically, with `isTick`, and whenever the links or the tracking clients have changed. */
   update(isTick: boolean): void {
     const { link, openLinks, term } = this.watch;
+    this.watch.followedLink = link;
     if (link !== 0) this.#count(link);
     if (isTick && this.#hasAdvanced) this.#lacking.clear();
     this.#hasAdvanced &&= !isTick;

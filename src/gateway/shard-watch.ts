@@ -51,6 +51,8 @@ export class ShardWatch {
   position: HistoryPosition | null = null;
   /** The link to the leader; 0 while there is none. */
   link = 0;
+  /** `link` as it was when the shard's messages were last asked for (shard-stream.ts), which happens at the end of a turn. */
+  followedLink = 0;
   /** The highest term in which any member that is heard knows a leader. */
   term: Term = 0;
   readonly #options: ShardWatchOptions;

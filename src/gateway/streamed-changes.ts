@@ -78,9 +78,12 @@ export class StreamedChanges implements MessageSource {
     const sync = { args: ["sync"], waitMs: config.get("election-timeout") / 2, limitsReply: true };
     let openCount = others.length;
     for (const { watch } of others)
-      links().requests.askLeader({ ...sync, link: () => watch.link, confirm: links().confirm }, () => {
-        if (--openCount === 0) clock.endOfTurn(done);
-      });
+      links().requests.askLeader(
+        { ...sync, link: () => links().followedLinkTo(watch.id), confirm: links().confirm },
+        () => {
+          if (--openCount === 0) clock.endOfTurn(done);
+        },
+      );
     return others.length > 0;
   }
 

@@ -303,8 +303,11 @@ export class Inbox implements InboxPort, TrackingClient {
 
   /** The client has ended its input, and has all replies. A subscriber still gets the messages from before, such as its own. */
   inputEnded(): void {
-    if (this.subscriber.isActive)
-      this.#awaitOthers((done) => this.afterCommitted(this.otherShardsOf(false, []), done));
+    if (!this.subscriber.isActive) return;
+    const shards = this.otherShardsOf(false, []);
+    this.#awaitOthers(
+      (done) => this.afterCommitted(shards, () => this.afterGap(done) || done()) || this.afterGap(done),
+    );
   }
 
   /** As `MessageSource.afterGap`. */

@@ -1,6 +1,7 @@
 // Faults that need two features at once.
 
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import { ProxySender } from "../../../src/peer/proxy-sender.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { observerOfSteps } from "../world/step-observer.ts";
 import { usualNetwork } from "../world/virtual-network.ts";
@@ -581,4 +582,29 @@ test("UNSUBSCRIBE on an idle gateway waits for the next leader, which has an ear
     "[message, news, first]",
     "[unsubscribe, news, 0]",
   ]);
+});
+
+test("a gateway asks a new leader whether it has caught up only after it has asked for the messages", () => {
+  const { world, whole, leader } = worldOf({ settings: { "election-timeout": "1000" } });
+  const { gateway } = world.addGateway().serving;
+  const { links } = gateway;
+  const { update } = links;
+  const oldLink = links.homeLink();
+  const results = [];
+  // This catch-up begins in the turn in which the new leader becomes known.
+  links.update = () => {
+    update.call(links);
+    if (links.homeLink() === 0 || links.homeLink() === oldLink) return;
+    links.update = update;
+    gateway.catchUp((hasCaughtUp) => results.push(hasCaughtUp));
+  };
+  const words = [];
+  const { request } = ProxySender.prototype;
+  using _ = spyOn(ProxySender.prototype, "request").mockImplementation(function (sent) {
+    words.push(...[...sent.args].filter((word) => word === "sync" || word === "follow"));
+    return request.call(this, sent);
+  });
+  leader.kill();
+  whole.runUntil("the catch-up", () => results.length > 0);
+  expect([results, words]).toEqual([[true], ["follow", "sync"]]);
 });

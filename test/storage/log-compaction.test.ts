@@ -157,6 +157,14 @@ describe("Log.restartAfter()", () => {
     expect(reopened(disk, 500).firstIndex).toBe(501);
   });
 
+  test("cannot follow a preparation whose write has failed for another reason", () => {
+    const disk = new MemoryDisk();
+    const log = filledLog(disk);
+    disk.failNextWrite("EIO", 0);
+    expect(() => log.prepareRestart()).toThrow("EIO");
+    expect(() => log.restartAfter(point)).toThrow("EIO");
+  });
+
   test("is not confused by a background sync of the old log", () => {
     const disk = new MemoryDisk();
     const log = filledLog(disk);

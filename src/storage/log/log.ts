@@ -27,7 +27,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Entry, LogIndex, LogView, MembershipRecord, NodeId, Term } from "../../raft/types.ts";
 import { completed, type Sliced } from "../../base/slices.ts";
-import { type Disk, DiskError, type SyncEnded } from "../disk/disk.ts";
+import { type Disk, DiskError, failureOf, type SyncEnded } from "../disk/disk.ts";
 import { logMissing } from "../errors.ts";
 import type { Owner } from "../owner.ts";
 import { DroppedSegments, type DroppedSegmentsOptions } from "./dropped-segments.ts";
@@ -36,7 +36,7 @@ import { RecordWriter } from "./record-writer.ts";
 import { type RecoveredLog, type RecoveryReport, recoverLog } from "./recovery.ts";
 import { deletedAfter, makeSegment, segmentFromSpare } from "./segment-files.ts";
 import { SegmentNaming } from "./segment-naming.ts";
-import { fittingCount, limitedSize } from "./segment-room.ts";
+import { firstSizeWithin, fittingCount, limitedSize } from "./segment-room.ts";
 import type { SegmentRow } from "./segment-row.ts";
 import {
   checkedSegmentSize,
@@ -50,9 +50,6 @@ import {
 } from "./segment.ts";
 import { SpareSegment } from "./spare-segment.ts";
 import { TruncationIntent } from "./truncation-intent.ts";
-
-/** The first segments grow to the full size, so that a new node is ready at once: 64 MiB of zeros take up to 0.6 s. */
-const firstSegmentSizeBytes = 4 * 1024 * 1024;
 
 export interface LogOptions extends DroppedSegmentsOptions {
   /** Holds nothing but the log. */
@@ -124,7 +121,7 @@ export class Log implements LogView {
     const { disk, directory, clusterId, nodeId } = options;
     disk.makeDirectory(directory);
     TruncationIntent.open(disk, directory).close();
-    const sizeBytes = Math.min(checkedSegmentSize(options.segmentSizeBytes), firstSegmentSizeBytes);
+    const sizeBytes = firstSizeWithin(checkedSegmentSize(options.segmentSizeBytes));
     const place = { disk, directory, owner: { clusterId, nodeId } };
     makeSegment(place, before, limitedSize(sizeBytes, disk.freeBytesAt(directory) / 2));
   }
@@ -321,7 +318,7 @@ export class Log implements LogView {
     this.#checkUsable();
     if (sizeBytes <= roomBytes) return;
     try {
-      this.#completeSpare(sizeBytes);
+      this.#completeSpare(this.#sizeOfNext(sizeBytes));
     } catch (error) {
       throw error instanceof DiskError && error.isShortage ? error : this.#poison(error);
     }
@@ -366,7 +363,7 @@ export class Log implements LogView {
   /** Goes on in a new segment that has room for a record of `sizeBytes`. */
   #addSegment(sizeBytes: number): void {
     // First what can run out of space: then nothing has happened yet.
-    this.#completeSpare(sizeBytes);
+    this.#completeSpare(this.#sizeOfNext(sizeBytes));
     const full = this.#row.active;
     const before = full.pointAt(full.lastIndex);
     const path = `${this.directory}/${segmentName(before.index + 1)}`;
@@ -384,9 +381,9 @@ export class Log implements LogView {
     }
   }
 
-  #completeSpare(recordBytes: number): void {
+  #completeSpare(sizeBytes: number): void {
     this.#finishNaming();
-    this.#spare.complete(this.#sizeOfNext(recordBytes));
+    this.#spare.complete(sizeBytes);
   }
 
   /** Twice the one before, up to the limit; and room for a record of `recordBytes`. */
@@ -492,7 +489,7 @@ export class Log implements LogView {
     this.#checkUsable();
     this.#finishNaming();
     try {
-      const spare = this.#spare.take(Math.min(this.segmentLimitBytes, firstSegmentSizeBytes));
+      const spare = this.#spare.take(firstSizeWithin(this.segmentLimitBytes));
       const { segments } = this.#row;
       for (const { path } of segments) this.#disk.remove(path);
       const place = { disk: this.#disk, directory: this.directory, owner: this.#owner };
@@ -506,10 +503,10 @@ export class Log implements LogView {
     this.#coveredBySync = point.index;
   }
 
-  /** Allocates the segment for `restartAfter`, which then needs no space. Throws DiskError, after which the log is still usable. */
+  /** Allocates the segment for `restartAfter`, which then needs no space. Throws DiskError, as `reserve` does. */
   prepareRestart(): void {
-    this.#finishNaming();
-    this.#spare.complete(Math.min(this.segmentLimitBytes, firstSegmentSizeBytes));
+    const error = failureOf(() => this.#completeSpare(firstSizeWithin(this.segmentLimitBytes)));
+    if (error !== null) throw error.isShortage ? error : this.#poison(error);
   }
 
   // ── Syncing ─────────────────────────────────────────────────────────────────────────────────────────────────────

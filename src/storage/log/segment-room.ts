@@ -38,3 +38,8 @@ export function limitedSize(sizeBytes: number, limitBytes: number): number {
   const count = Math.max(1, Math.floor(limitBytes / segmentSizeBytesMin));
   return Math.min(sizeBytes, count * segmentSizeBytesMin);
 }
+
+/** The first segments grow to the full size, so that a new node is ready at once: 64 MiB of zeros take up to 0.6 s. */
+export function firstSizeWithin(limitBytes: number): number {
+  return Math.min(limitBytes, 4 * 1024 * 1024);
+}

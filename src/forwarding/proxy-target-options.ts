@@ -17,6 +17,8 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   readonly commands: CommandTable;
   /** What becomes of commands now: `wait` while this node leads but cannot serve, `refuse` while it does not lead. */
   readonly standing: () => "serve" | "wait" | "refuse";
+  /** If this node serves and has locked keys, for which it hands reads back: calls `offer` at the end of the turn, and returns true. */
+  readonly offersAgain?: (offer: () => void) => boolean;
   /** The error reply to a command that was held too long. */
   readonly waitRefusal: () => string | null;
   /**

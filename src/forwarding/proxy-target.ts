@@ -382,7 +382,10 @@ class ProxiedClient implements Requester, Recipient {
 
   takeBack(request: Request): void {
     const isRead = !request.isWrite && request.command.waits?.(request.args) !== true;
-    if (isRead && !this.#refusing && this.isOutputFull) return this.#postpone(request);
+    const mayStay = isRead && !this.#refusing && !this.#closed;
+    // A sender takes repeated returns for the lack of a leader, so a read whose key has been locked waits here.
+    if (mayStay && (this.isOutputFull || this.#options.offersAgain?.(() => this.pump()) === true))
+      return this.#postpone(request);
     this.#refusing = true;
     // A node of another shard cannot see the remaining timeout in its own log. It takes a read with such a report for one that has blocked.
     const mayHaveBlocked = request.isWrite
@@ -396,7 +399,7 @@ class ProxiedClient implements Requester, Recipient {
     if (request.returnable !== "no") this.pump();
   }
 
-  /** The read waits here until the replies before it have left. A sender's request ids ascend. */
+  /** The read waits here until the replies before it have left, or its keys are unlocked. A sender's request ids ascend. */
   #postpone({ args, assumesOneShard, caller, dbIndex, forwardedId, report }: Request): void {
     const { clientId, noTouch, reply, userId } = this;
     const item: ProxyRequest = {
@@ -404,6 +407,7 @@ class ProxiedClient implements Requester, Recipient {
       ...{ protocol: reply.protocol, noTouch, user: userId },
       seesOneServer: caller.seesOneServer === true || undefined,
       assumesOneShard: assumesOneShard || undefined,
+      replyBytesMax: caller.replyBytesMax,
       report: !this.#takesReports ? undefined : report?.wantsReads === true ? "reads" : "denials",
     };
     this.#waiting.splice(

@@ -76,6 +76,12 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     waitRefusal: () => (member.disposition === "serve" ? member.sharding.holdRefusal : member.waitRefusal),
     users: () => usersOf(member.replica.stateMachine.definitions, commands),
     term: () => member.raft.currentTerm,
+    offersAgain(offer) {
+      const hasLocks = (member.replica.stateMachine.keyspace.shard?.transactions.prepared.size ?? 0) > 0;
+      if (!hasLocks || member.disposition !== "serve") return false;
+      clock.endOfTurn(() => member.isStopped || offer());
+      return true;
+    },
     monotonicMs: () => clock.monotonicMs(),
     argsOfWaiter: (waiterId) => member.replica.stateMachine.argsOfWaiter(waiterId),
     keep: (origin, encoded) => member.blocked.kept.keep(origin, encoded),

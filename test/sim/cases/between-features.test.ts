@@ -608,3 +608,25 @@ test("a gateway asks a new leader whether it has caught up only after it has ask
   whole.runUntil("the catch-up", () => results.length > 0);
   expect([results, words]).toEqual([[true], ["follow", "sync"]]);
 });
+
+test("a forwarded read of a key that is locked again and again is not refused", () => {
+  const { world, whole, followers, network } = worldOf({
+    shards: 2,
+    settings: { "leader-wait-timeout": "20" },
+  });
+  network.character = { ...usualNetwork, delayMsMax: 10 };
+  const replies = [];
+  const repeat = (machine, args) => {
+    const client = whole.connect(machine.name);
+    const send = () => client.send(args, (reply) => void (replies.push(textOf(reply)), send()));
+    send();
+  };
+  for (const machine of world.shards[1].machines) repeat(machine, ["MSET", "{a}k", "v", "{b}k", "v"]);
+  for (const machine of [...followers, ...world.shards[1].machines]) repeat(machine, ["STRLEN", "{a}k"]);
+  // Opening a link may take longer than that timeout.
+  whole.run(500);
+  replies.length = 0;
+  whole.run(4000);
+  expect(replies.length).toBeGreaterThan(100);
+  expect(replies.filter((reply) => reply.includes("not served"))).toEqual([]);
+});

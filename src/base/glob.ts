@@ -27,6 +27,11 @@ const starsMax = 1000;
 const freeComparisons = 256;
 const freeComparisonsPerByte = 16;
 
+/** As `matchesGlob`, for the pattern of KEYS or SCAN: a lone `*` also matches the empty name. */
+export function matchesKeyPattern(pattern: string, name: string, budget: Budget | null = null): boolean {
+  return pattern === "*" || matchesGlob(pattern, name, false, budget);
+}
+
 /**
  * Whether `text` as a whole matches `pattern`; both are byte strings. `ignoreCase` is for ASCII letters. A pattern from a command's
  * arguments needs `budget`, and may then throw BudgetError.

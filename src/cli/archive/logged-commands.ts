@@ -1,6 +1,6 @@
 // The commands in a log entry as `vlot log` shows them: transactions unpacked, without passwords, and safe to print.
 
-import { matchesGlob } from "../../base/glob.ts";
+import { matchesKeyPattern } from "../../base/glob.ts";
 import { settingsCommand } from "../../commands/server/settings.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import { userNameOf } from "../../engine/permissions/user-id.ts";
@@ -86,7 +86,7 @@ export function isMatch(
   return (
     keyPattern === null ||
     changesUnnamedKeys ||
-    keys.some((key) => key === keyPattern || matchesGlob(keyPattern, key))
+    keys.some((key) => key === keyPattern || matchesKeyPattern(keyPattern, key))
   );
 }
 

@@ -4,7 +4,7 @@
 // again, so a key that a client creates in between is not overwritten either.
 
 import { utf8Of } from "../../base/byte-strings.ts";
-import { matchesGlob } from "../../base/glob.ts";
+import { matchesKeyPattern } from "../../base/glob.ts";
 import { startExitStatus } from "../../config/config-error.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
 import { stringBytesMax } from "../../values/value.ts";
@@ -106,8 +106,7 @@ class KeyRun {
   async copy(keys: SnapshotKeys, client: RoutedClient): Promise<void> {
     const { dryRun, keysOnly, replace } = this.#options;
     const pattern = utf8Of(this.#options.pattern);
-    // As in KEYS, `*` alone also matches the empty name.
-    const isWanted = (key: string): boolean => pattern === "*" || matchesGlob(pattern, key);
+    const isWanted = (key: string): boolean => matchesKeyPattern(pattern, key);
     for (const limit of ["proto-max-bulk-len", "client-query-buffer-limit"])
       this.#payloadBytesMax = Math.min(this.#payloadBytesMax, (await client.option(limit)) ?? Infinity);
     const source = keysOnly ? new Keyspace(0) : keys.definitions();

@@ -3,7 +3,7 @@
 //
 // The constants decide the results of log entries: changing one needs a feature level.
 
-import { matchesGlob } from "../../base/glob.ts";
+import { matchesKeyPattern } from "../../base/glob.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
 import type { AllShardsView } from "../../engine/slots/all-shards-view.ts";
@@ -132,8 +132,7 @@ class SortedNames {
     try {
       for (const name of names) {
         steps += stepsPerName + globSteps(cost, name.length);
-        if (this.#pattern === "*" || matchesGlob(this.#pattern, name, false, budget))
-          found.push([this.#positionOf(name), name]);
+        if (matchesKeyPattern(this.#pattern, name, budget)) found.push([this.#positionOf(name), name]);
       }
     } finally {
       this.#charge(steps + found.length * stepsPerSortedName);

@@ -1,7 +1,7 @@
 // One shard's share of DBSIZE, KEYS and RANDOMKEY. The shard names the slots that its answer covers, so that the coordinator can count each
 // slot once while slots migrate. Keys that have migrated away and are not freed yet are left out.
 
-import { matchesGlob } from "../../base/glob.ts";
+import { matchesKeyPattern } from "../../base/glob.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { errors } from "../../resp/errors.ts";
@@ -108,7 +108,7 @@ export function matchingNamesInSlots(
   const names: string[] = [];
   for (const { key } of db.listing.entries()) {
     memory.leave(listedTextBytes + key.length);
-    const isMatch = pattern === "*" || matchesGlob(pattern, key, false, budget);
+    const isMatch = matchesKeyPattern(pattern, key, budget);
     if (!isMatch || !coversSlot(slotOfKey(keyspace.pins, dbIndex, key))) continue;
     memory.add(listedTextBytes + key.length);
     names.push(key);

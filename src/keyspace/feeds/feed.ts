@@ -1,6 +1,6 @@
 // One change feed on one shard: its definition, which all shards share, and how far this shard has written.
 
-import { matchesGlob } from "../../base/glob.ts";
+import { matchesKeyPattern } from "../../base/glob.ts";
 
 export interface FeedDefinition {
   readonly name: string;
@@ -56,5 +56,5 @@ export function parseDefinition(name: string, text: string): FeedDefinition | nu
 
 /** As in KEYS, a lone `*` also matches the empty key. */
 export function matchesKey({ pattern }: FeedDefinition, key: string): boolean {
-  return pattern === "*" || matchesGlob(pattern, key);
+  return matchesKeyPattern(pattern, key);
 }

@@ -1,7 +1,7 @@
 // The key names and counts that a shard returns when it is locked for a transaction that uses all keys.
 
 import { BudgetError } from "../../base/budget.ts";
-import { matchesGlob } from "../../base/glob.ts";
+import { matchesKeyPattern } from "../../base/glob.ts";
 import { orNull } from "../../base/or-null.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { KeysOfShards } from "../../engine/slots/all-shards-view.ts";
@@ -36,7 +36,7 @@ function* matchingKeys(
 ): Generator<NamedKey, void, void> {
   for (const [dbIndex, own] of Map.groupBy(listings, (listing) => listing.dbIndex))
     for (const { key } of keyspace.db(dbIndex).listing.entries()) {
-      const isMatch = own.some(({ key: pattern }) => matchesGlob(pattern, key, false, budget));
+      const isMatch = own.some(({ key: pattern }) => matchesKeyPattern(pattern, key, budget));
       if (isMatch && isServed(slotOfKey(keyspace.pins, dbIndex, key))) yield { dbIndex, key };
     }
 }

@@ -381,8 +381,7 @@ class ProxiedClient implements Requester, Recipient {
   }
 
   takeBack(request: Request): void {
-    const isRead = !request.isWrite && request.command.waits?.(request.args) !== true;
-    const mayStay = isRead && !this.#refusing && !this.#closed;
+    const mayStay = !request.isWrite && request !== this.#blocked && !this.#refusing && !this.#closed;
     // A sender takes repeated returns for the lack of a leader, so a read whose key has been locked waits here.
     if (mayStay && (this.isOutputFull || this.#options.offersAgain?.(() => this.pump()) === true))
       return this.#postpone(request);

@@ -11,6 +11,11 @@ import { callsOf, type Session } from "./session.ts";
 
 /** The other shards get this long after the first reply, plus twice the time that the first reply took. */
 const graceMs = 10;
+/**
+ * But that extra time ends this share of `election-timeout` after the start. A slow first reply has probably waited for another deadlock, so
+ * each of several deadlocks in a row would otherwise last three times as long as the one before.
+ */
+const patienceShare = 1 / 4;
 const orderedForMs = 10_000;
 
 /** False for a while after a transaction of this node has given up. */
@@ -23,7 +28,7 @@ export function prepareInParallel(
   session: Session,
   all: readonly ShardCall[],
 ): Task<readonly CallOutcome[] | null> {
-  const { clock, locking } = session;
+  const { clock, config, locking } = session;
   const startMs = clock.monotonicMs();
   return callback((done) => {
     let timer: Timer | null = null;
@@ -33,7 +38,9 @@ export function prepareInParallel(
       done(null);
     };
     const cancel = askEach(callsOf(session), all, (outcomes, isLast) => {
-      if (!isLast) return void (timer ??= clock.after(graceMs + 2 * (clock.monotonicMs() - startMs), giveUp));
+      const firstMs = clock.monotonicMs() - startMs;
+      const extraMs = Math.min(2 * firstMs, patienceShare * config.get("election-timeout") - firstMs);
+      if (!isLast) return void (timer ??= clock.after(graceMs + Math.max(0, extraMs), giveUp));
       timer?.cancel();
       done(outcomes);
     });

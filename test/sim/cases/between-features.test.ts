@@ -138,11 +138,16 @@ test("CLAIM ends at the first stream whose history is read, also on several shar
   expect(read("{b}2")).toBe(read("{a}2"));
 });
 
-test("KEYS * in a script on several shards finds the key with the empty name", () => {
-  const { world, leader } = worldOf({ shards: 2 });
-  const client = world.talk(leader, "SET {b}1 v", `EVAL "redis.call('SET', '', 'v')" 0`);
-  expect(client.ask(`EVAL "return #redis.call('KEYS', '*')" 0`)).toEqual(["2"]);
-});
+test.each([0, 1])(
+  "a script on several shards lists the key with the empty name, which is on shard %d",
+  (at) => {
+    const { world, leader } = worldOf({ shards: 2 });
+    if (at === 1) world.migrate("", 1);
+    const client = world.talk(leader, "MSET {a}1 v {b}1 v", `EVAL "redis.call('SET', '', 'v')" 0`);
+    const lists = ["redis.call('KEYS', '*')", "redis.call('SCAN', 0, 'COUNT', 100)[2]"];
+    expect(client.ask(...lists.map((list) => `EVAL "return #${list}" 0`))).toEqual(["3", "3"]);
+  },
+);
 
 test("locks are renewed while a shard's values are on a slow line", () => {
   const { world, whole, network } = worldOf({ shards: 2 });
@@ -609,24 +614,54 @@ test("a gateway asks a new leader whether it has caught up only after it has ask
   expect([results, words]).toEqual([[true], ["follow", "sync"]]);
 });
 
-test("a forwarded read of a key that is locked again and again is not refused", () => {
-  const { world, whole, followers, network } = worldOf({
-    shards: 2,
-    settings: { "leader-wait-timeout": "20" },
-  });
-  network.character = { ...usualNetwork, delayMsMax: 10 };
-  const replies = [];
-  const repeat = (machine, args) => {
+test.each(["STRLEN {a}k", "XREAD BLOCK 100 STREAMS {a}s 0", "MGET {a}k {b}k"])(
+  "a forwarded read of a key that is locked again and again is answered: %s",
+  (line) => {
+    const { world, whole, followers, network } = worldOf({
+      shards: 2,
+      settings: { "leader-wait-timeout": "20" },
+    });
+    network.character = { ...usualNetwork, delayMsMax: 10 };
+    world.talk(followers[0], "XADD {a}s 1-1 f 1");
+    let replies = [];
+    const repeat = (machine, args, heard) => {
+      const client = whole.connect(machine.name);
+      const send = () => client.send(args, (reply) => void (heard(textOf(reply)), send()));
+      send();
+    };
+    const script =
+      "redis.call('XTRIM', KEYS[1], 'MAXLEN', 9) redis.call('INCR', KEYS[2]) redis.call('INCR', KEYS[3])";
+    for (const machine of world.shards[1].machines)
+      repeat(machine, ["EVAL", script, "3", "{a}s", "{a}k", "{b}k"], () => undefined);
+    const readers = [...followers, ...world.shards[1].machines];
+    for (const machine of readers)
+      repeat(machine, line.split(" "), (text) => replies.push({ machine, text }));
+    // Opening a link may take longer than that timeout.
+    whole.run(500);
+    replies = [];
+    whole.run(4000);
+    expect(new Set(replies.map(({ machine }) => machine)).size).toBe(readers.length);
+    expect(replies.map(({ text }) => text).filter((text) => text.startsWith("-"))).toEqual([]);
+  },
+);
+
+test("parallel PREPAREs that deadlock one after another do not stall their keys for long", () => {
+  const { world, whole, network } = worldOf({ shards: 2, settings: { "election-timeout": "1000" } });
+  network.character = { ...usualNetwork, delayMsMax: 1 };
+  let [answeredMs, stallMs] = [whole.time.nowMs, 0];
+  const repeat = (machine, ...args) => {
     const client = whole.connect(machine.name);
-    const send = () => client.send(args, (reply) => void (replies.push(textOf(reply)), send()));
+    const send = () =>
+      client.send(args, () => {
+        stallMs = Math.max(stallMs, whole.time.nowMs - answeredMs);
+        answeredMs = whole.time.nowMs;
+        send();
+      });
     send();
   };
-  for (const machine of world.shards[1].machines) repeat(machine, ["MSET", "{a}k", "v", "{b}k", "v"]);
-  for (const machine of [...followers, ...world.shards[1].machines]) repeat(machine, ["STRLEN", "{a}k"]);
-  // Opening a link may take longer than that timeout.
-  whole.run(500);
-  replies.length = 0;
-  whole.run(4000);
-  expect(replies.length).toBeGreaterThan(100);
-  expect(replies.filter((reply) => reply.includes("not served"))).toEqual([]);
+  const script = "redis.call('INCR', KEYS[1]) redis.call('INCR', KEYS[2])";
+  for (const machine of world.shards[1].machines) repeat(machine, "EVAL", script, "2", "{a}k", "{b}k");
+  for (const machine of whole.machines) repeat(machine, "MGET", "{a}k", "{b}k");
+  whole.run(1500);
+  expect(Math.max(stallMs, whole.time.nowMs - answeredMs)).toBeLessThan(500);
 });

@@ -298,7 +298,10 @@ test.each([
 
 /** Runs a transaction whose home is prepared late, so that the other shard's key expires after the trial of its commands. */
 function withExpiryAfterTrial(linesFor, ttl = "PX 130") {
-  const { gateway, talk, whole, world } = siteOf(1, { "response-timeout": "5000" });
+  const { gateway, talk, whole, world } = siteOf(1, {
+    "election-timeout": "1000",
+    "response-timeout": "5000",
+  });
   const [home, other] = world.shards.map(({ leader }) => leader);
   talk.ask("MSET {a}warm 1 {b}warm 1");
   whole.run(1000);

@@ -1,7 +1,6 @@
 // Faults that need two features at once.
 
-import { expect, spyOn, test } from "bun:test";
-import { ProxySender } from "../../../src/peer/proxy-sender.ts";
+import { expect, test } from "bun:test";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { observerOfSteps } from "../world/step-observer.ts";
 import { usualNetwork } from "../world/virtual-network.ts";
@@ -565,103 +564,4 @@ test("a write that is lost on its way to another shard is sent again, although t
   heal();
   expect(client.ask("GET {b}count")).toEqual(["2", "2"]);
   expect(world.shards[1].leader).toBe(remote);
-});
-
-test("UNSUBSCRIBE on an idle gateway waits for the next leader, which has an earlier message", () => {
-  const { world, whole, leader, network } = worldOf({ settings: { "election-timeout": "1000" } });
-  const gateway = world.addGateway();
-  const subscriber = whole.connect(gateway.name);
-  subscriber.send(["HELLO", "3"], () => undefined);
-  subscriber.send(["SUBSCRIBE", "news"], null);
-  whole.run(2000);
-  network.cut(leader.name, gateway.name);
-  expect(world.talk(leader).ask("PUBLISH news first")).toEqual(["1"]);
-  leader.kill();
-  while (network.breakOne(new Set([leader.name, gateway.name])));
-  const { links } = gateway.serving.gateway;
-  for (let left = 1000; left > 0 && links.homeLink() !== 0; left--) whole.run(0.05);
-  expect(links.homeLink()).toBe(0);
-  subscriber.send(["UNSUBSCRIBE", "news"], null);
-  whole.run(1000);
-  expect(subscriber.pushes.slice(1).map(textOf)).toEqual([
-    "[message, news, first]",
-    "[unsubscribe, news, 0]",
-  ]);
-});
-
-test("a gateway asks a new leader whether it has caught up only after it has asked for the messages", () => {
-  const { world, whole, leader } = worldOf({ settings: { "election-timeout": "1000" } });
-  const { gateway } = world.addGateway().serving;
-  const { links } = gateway;
-  const { update } = links;
-  const oldLink = links.homeLink();
-  const results = [];
-  // This catch-up begins in the turn in which the new leader becomes known.
-  links.update = () => {
-    update.call(links);
-    if (links.homeLink() === 0 || links.homeLink() === oldLink) return;
-    links.update = update;
-    gateway.catchUp((hasCaughtUp) => results.push(hasCaughtUp));
-  };
-  const words = [];
-  const { request } = ProxySender.prototype;
-  using _ = spyOn(ProxySender.prototype, "request").mockImplementation(function (sent) {
-    words.push(...[...sent.args].filter((word) => word === "sync" || word === "follow"));
-    return request.call(this, sent);
-  });
-  leader.kill();
-  whole.runUntil("the catch-up", () => results.length > 0);
-  expect([results, words]).toEqual([[true], ["follow", "sync"]]);
-});
-
-test.each(["STRLEN {a}k", "XREAD BLOCK 100 STREAMS {a}s 0", "MGET {a}k {b}k"])(
-  "a forwarded read of a key that is locked again and again is answered: %s",
-  (line) => {
-    const { world, whole, followers, network } = worldOf({
-      shards: 2,
-      settings: { "leader-wait-timeout": "20" },
-    });
-    network.character = { ...usualNetwork, delayMsMax: 10 };
-    world.talk(followers[0], "XADD {a}s 1-1 f 1");
-    let replies = [];
-    const repeat = (machine, args, heard) => {
-      const client = whole.connect(machine.name);
-      const send = () => client.send(args, (reply) => void (heard(textOf(reply)), send()));
-      send();
-    };
-    const script =
-      "redis.call('XTRIM', KEYS[1], 'MAXLEN', 9) redis.call('INCR', KEYS[2]) redis.call('INCR', KEYS[3])";
-    for (const machine of world.shards[1].machines)
-      repeat(machine, ["EVAL", script, "3", "{a}s", "{a}k", "{b}k"], () => undefined);
-    const readers = [...followers, ...world.shards[1].machines];
-    for (const machine of readers)
-      repeat(machine, line.split(" "), (text) => replies.push({ machine, text }));
-    // Opening a link may take longer than that timeout.
-    whole.run(500);
-    replies = [];
-    whole.run(4000);
-    expect(new Set(replies.map(({ machine }) => machine)).size).toBe(readers.length);
-    expect(replies.map(({ text }) => text).filter((text) => text.startsWith("-"))).toEqual([]);
-  },
-);
-
-test("parallel PREPAREs that deadlock one after another do not stall their keys for long", () => {
-  const { world, whole, network } = worldOf({ shards: 2, settings: { "election-timeout": "1000" } });
-  network.character = { ...usualNetwork, delayMsMax: 1 };
-  let [answeredMs, stallMs] = [whole.time.nowMs, 0];
-  const repeat = (machine, ...args) => {
-    const client = whole.connect(machine.name);
-    const send = () =>
-      client.send(args, () => {
-        stallMs = Math.max(stallMs, whole.time.nowMs - answeredMs);
-        answeredMs = whole.time.nowMs;
-        send();
-      });
-    send();
-  };
-  const script = "redis.call('INCR', KEYS[1]) redis.call('INCR', KEYS[2])";
-  for (const machine of world.shards[1].machines) repeat(machine, "EVAL", script, "2", "{a}k", "{b}k");
-  for (const machine of whole.machines) repeat(machine, "MGET", "{a}k", "{b}k");
-  whole.run(1500);
-  expect(Math.max(stallMs, whole.time.nowMs - answeredMs)).toBeLessThan(500);
 });

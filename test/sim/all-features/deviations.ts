@@ -126,7 +126,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "error",
     cause: "Nodes are short of disk space.",
-    holds: ({ error, had }) => (outOfSpace.test(error) || afterFailure.test(error)) && had("disk"),
+    holds: ({ error, had }) => outOfSpace.test(error) && had("disk"),
   },
   {
     deviation: "error",
@@ -146,6 +146,12 @@ export const acceptedDeviations: readonly Row[] = [
       outage.test(error) &&
       !isPatient &&
       ["server", "migration", "memory", "lossy"].some((kind) => had(kind)),
+  },
+  {
+    // Otherwise the write would take effect without the earlier one.
+    deviation: "error",
+    cause: "An earlier command of the pipeline has failed for one of these causes.",
+    holds: ({ error, operation }) => afterFailure.test(error) && followsFailure(operation),
   },
   {
     deviation: "closed connection",
@@ -466,6 +472,19 @@ export class Causes {
     if (row !== undefined) this.accepted[deviation] = (this.accepted[deviation] ?? 0) + 1;
     return row !== undefined;
   }
+}
+
+/** It was sent before the error of an earlier operation had arrived. */
+function followsFailure(operation: Operation): boolean {
+  const { operations } = operation.connection;
+  return operations
+    .slice(0, operations.indexOf(operation))
+    .some(
+      (earlier) =>
+        earlier.answeredMs >= operation.sentMs &&
+        isDeviating(errorOf(earlier)) &&
+        !afterFailure.test(errorOf(earlier)),
+    );
 }
 
 /** It has subscribed, or its oldest open operation is a write. */

@@ -255,12 +255,12 @@ class History {
   /** Returns when the last clients have left. */
   #comeToRest(): number {
     const { shards, whole } = this.#world;
-    const { clients } = this.#audience;
+    const { clients, connections } = this.#audience;
     const isAtRest = () =>
       whole.isAtRest &&
       (shards.length === 1 || (this.#mover.isIdle && DefinitionMaker.agree(this.#keyspaces)));
-    // A pipeline may have several commands that block for a long time, so each has its own limit.
-    const dueTimes = new Map();
+    // The limit begins again with each reply, because a pipeline may block several times, and a slow line may have a backlog.
+    let [openCount, dueMs] = [Infinity, Infinity];
     const stoppedMs = whole.time.nowMs;
     // A link that has stalled may not have been given up yet.
     whole.run(this.#causes.aftermathMs);
@@ -279,9 +279,12 @@ class History {
     ) {
       for (const client of clients) client.checkConnection();
       const { nowMs } = whole.time;
-      const late = clients
-        .flatMap(({ awaited }) => awaited ?? [])
-        .find((operation) => nowMs > dueTimes.getOrInsert(operation, nowMs + restLimitMs));
+      const count = connections.reduce(
+        (sum, each) => sum + (each.endedMs === Infinity ? each.openCount : 0),
+        0,
+      );
+      if (count < openCount) [openCount, dueMs] = [count, nowMs + restLimitMs];
+      const [late] = nowMs > dueMs ? clients.flatMap(({ awaited }) => awaited ?? []) : [];
       if (late !== undefined)
         throw new Error(
           ["no reply after the faults", describeOperation(late), whole.describe()].join("\n  "),

@@ -12,10 +12,10 @@ import { callsOf, type Session } from "./session.ts";
 /** The other shards get this long after the first reply, plus twice the time that the first reply took. */
 const graceMs = 10;
 /**
- * But that extra time ends this share of `election-timeout` after the start. A slow first reply has probably waited for another deadlock, so
+ * But that extra time is at most this share of `election-timeout`. A slow first reply has probably waited for another deadlock, so
  * each of several deadlocks in a row would otherwise last three times as long as the one before.
  */
-const patienceShare = 1 / 4;
+const patienceShare = 1 / 8;
 const orderedForMs = 10_000;
 
 /** False for a while after a transaction of this node has given up. */
@@ -38,9 +38,11 @@ export function prepareInParallel(
       done(null);
     };
     const cancel = askEach(callsOf(session), all, (outcomes, isLast) => {
-      const firstMs = clock.monotonicMs() - startMs;
-      const extraMs = Math.min(2 * firstMs, patienceShare * config.get("election-timeout") - firstMs);
-      if (!isLast) return void (timer ??= clock.after(graceMs + Math.max(0, extraMs), giveUp));
+      const extraMs = Math.min(
+        2 * (clock.monotonicMs() - startMs),
+        patienceShare * config.get("election-timeout"),
+      );
+      if (!isLast) return void (timer ??= clock.after(graceMs + extraMs, giveUp));
       timer?.cancel();
       done(outcomes);
     });

@@ -460,7 +460,12 @@ class ProxiedClient implements Requester, Recipient {
     const how = stringsOf(args)[2] ?? "";
     if (!isUnblocking(how)) return;
     this.#options.unblock(this, how, (hasWaited) => {
-      this.#respond({ kind: "reply", requestId, bytes: Buffer.from(`:${hasWaited ? 1 : 0}\r\n`) });
+      // Another client waits for this reply. This client's queue may be paused, and is dropped when it is closed.
+      this.#session.sender.response({
+        kind: "reply",
+        requestId,
+        bytes: Buffer.from(`:${hasWaited ? 1 : 0}\r\n`),
+      });
     });
   }
 

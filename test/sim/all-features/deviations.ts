@@ -89,6 +89,8 @@ interface Scene {
   had(kind: CauseKind, host?: string): boolean;
   /** Whether the connection's process has been gone so briefly that no node can know it yet, or went afterwards. */
   readonly isLossUnnoticed: boolean;
+  /** Whether that process was gone at any time during the operation. */
+  readonly isTargetLost: boolean;
   /** Whether the operation has taken as long as a process waits to catch up with the leader. */
   readonly hasWaited: boolean;
   /** A command has run with the key on another shard than the key's own. */
@@ -267,9 +269,9 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "lost element",
     cause:
-      "The client's node has lost the leader's reply, and then gets that entry only in a snapshot, or loses its link to its own leader again while it puts the element back. The client has been told that the outcome is unknown.",
-    holds: ({ connection, had, operation }) =>
-      hasUnknownOutcome(operation) && had("snapshot", connection.target) && !had("loss", connection.target),
+      "The client's node has lost the leader's reply, and then gets that entry only in a snapshot, or loses its link to its own leader again while it puts the element back. The client has gone, or has been told that the outcome is unknown.",
+    holds: ({ connection, had, isTargetLost, operation }) =>
+      hasUnknownOutcome(operation) && had("snapshot", connection.target) && !isTargetLost,
   },
   {
     // A gateway may write only what its clients' users may, or one that is broken into could add elements to any key.
@@ -461,6 +463,7 @@ export class Causes {
       isPatient: this.#times.isPatient,
       isLossUnnoticed:
         fromMs <= noticedMs && !isStillThere && !isUnsent && !(connection.hasEndedInput === true && isSpared),
+      isTargetLost: losses.some((cause) => cause.fromMs <= toMs),
       wasUserDeleted,
       isUserDeleted: this.had("revocation", [untilEnd[0], toMs]),
       hasTransferred,

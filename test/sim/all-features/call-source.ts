@@ -218,7 +218,12 @@ export class CallSource {
   /** With `hasShardChannels`, the client's node or gateway takes those of all slots. */
   publish(random: SeededRandom, hasShardChannels: boolean): Args {
     const name = pick(random, chance(random, 25) ? channels : this.#recentChannels);
-    const channel = isShardChannel(name) && !hasShardChannels ? "news" : channelOf(name);
+    return this.publishOn(isShardChannel(name) && !hasShardChannels ? "news" : name);
+  }
+
+  /** A message for the subscribers of that channel, pattern or shard channel. */
+  publishOn(name: string): Args {
+    const channel = channelOf(name);
     return [isShardChannel(channel) ? "SPUBLISH" : "PUBLISH", channel, `message ${++this.#uniqueCount}`];
   }
 

@@ -58,6 +58,8 @@ export interface Audience {
   /** The nodes and gateways on which only workers send commands. */
   readonly quietTargets: Set<string>;
   isStopped: boolean;
+  /** Is told of each reply. */
+  answered?: (operation: Operation) => void;
   sentCount: number;
 }
 
@@ -179,6 +181,13 @@ export class Client {
   /** The node or gateway on which it waits in a blocking command; null if it does not. */
   get blockedOn(): string | null {
     return this.#isBlocked ? this.#connection.target : null;
+  }
+
+  /** Its node or gateway while `sendIfIdle` can send; otherwise null. */
+  get idleOn(): string | null {
+    return this.#open.length === 0 && this.#dbIndex === 0 && !this.#socket.isOver
+      ? this.#connection.target
+      : null;
   }
 
   /** The keys of the pop that it repeats. */
@@ -514,6 +523,7 @@ export class Client {
       this.#audience.source.acknowledged(operation.calls[0]);
     const subscribed = operation.kind === "subscribe" ? operation.calls[0][1] : allNotifications;
     if (subscribed !== allNotifications) this.#audience.source.subscribed(subscribed);
+    this.#audience.answered?.(operation);
     const isRedirected = errorOf(operation)?.includes("MOVED ") === true;
     this.#wasRedirected ||= isRedirected;
     // What follows would run as another user, or in another database or protocol.

@@ -17,6 +17,7 @@ import {
   recordFault,
   rush,
 } from "./fault-context.ts";
+import { followUpReplies } from "./follow-ups.ts";
 import { outlastFaults } from "./lasting.ts";
 import { operatorTools } from "./operator-tools.ts";
 import { patienceMs } from "./plan.ts";
@@ -49,6 +50,8 @@ export class Faults {
         family.applies?.(this.#context) === false ? null : this.#draw(family.name, family.percent);
       if (context !== null) runSteps(whole, this.#repeat(family, context));
     }
+    const followUps = this.#draw("follow-ups", 30);
+    if (followUps !== null) followUpReplies(followUps);
     const idle = this.#draw("idle time", 40);
     const frozen = idle && this.#draw("frozen process", 80);
     const powerCut = this.#draw("power cut of a shard", 10);
@@ -112,8 +115,11 @@ export class Faults {
       const sinceMs = nowMs - electionTimeoutsOfRestart * context.swarm.electionTimeoutMs;
       forgotAtMs.set(machine, nowMs);
       beginCause(context, "snapshot", [machine])();
-      if (all.every((each) => each.isWitness || forgotAtMs.get(each) >= sinceMs))
-        beginRestart(context, all)();
+      const firstMs = Math.min(...all.map((each) => (each.isWitness ? nowMs : (forgotAtMs.get(each) ?? -1))));
+      if (firstMs >= Math.max(0, sinceMs)) beginRestart(context, all)();
+      // A slower succession concerns only what has been open throughout: the cause ends before it begins.
+      else if (firstMs >= 0)
+        context.causes.begin("restart", machine.name, nowMs).toMs = firstMs - context.causes.aftermathMs;
     };
     const stepped = (machine) => {
       const { leading, member } = machine.process.node;

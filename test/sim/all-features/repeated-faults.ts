@@ -2,7 +2,7 @@
 
 import { chance, pick } from "../../differential/generator/values.ts";
 import type { Steps } from "../gateways/steps.ts";
-import { aWhile, beginCause, type FaultContext, recordFault } from "./fault-context.ts";
+import { aWhile, beginCause, type FaultContext, recordFault, rush } from "./fault-context.ts";
 import { changeDefinitions, changeVoters, limitMemory, revokeUser } from "./operator-changes.ts";
 
 export interface Family {
@@ -17,7 +17,7 @@ const megabyte = 2 ** 20;
 const machineBytes = 512 * megabyte;
 const fillingBytesMax = 30_000;
 const fillingsMax = 40;
-const stallsMs = [300, 1000, 2200, 2200];
+const stallsMs = [300, 1000, 1700, 2200];
 
 export const repeatedFaults: readonly Family[] = [
   { name: "migration", percent: 50, applies: hasShards, strike: migrate },
@@ -267,6 +267,7 @@ function* stall(context: FaultContext): Steps {
   const heals = machines.flatMap(({ name }) =>
     ways.map((way) => (way === "in" ? network.cut(name, gateway.name) : network.cut(gateway.name, name))),
   );
+  rush(context);
   yield pick(random, stallsMs);
   for (const heal of heals) heal();
   end();

@@ -67,6 +67,7 @@ export const settings = {
       "tolerated faults": 100,
       "only replaced leaders": 25,
       "only muted leaders": 35,
+      "follow-ups": 80,
       "stalled gateway": 40,
       "idle time": 50,
       "frozen process": 100,

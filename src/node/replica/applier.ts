@@ -56,7 +56,7 @@ export class Applier {
     }
   }
 
-  /** Applies entries until `target` or `untilMs` is reached. Returns the time then; null when nothing could be applied, or this node stops. */
+  /** Applies entries until `target`, `untilMs` or a change of users. Returns the time then; null when nothing could be applied, or this node stops. */
   applyUpTo(target: LogIndex, untilMs: number): number | null {
     const { clock, failed, proposer, runner, wake } = this.#options;
     const machine = this.#replica.stateMachine;
@@ -66,13 +66,18 @@ export class Applier {
         machine.passTo(this.#replica.log.entry(target), levelOf(this.#options.raft.committedMembership));
         return clock.monotonicMs();
       }
+      const usersRevision = machine.definitions.revision("user");
       while (machine.appliedIndex < target) {
         if (machine.isWithinEntry) runner.goOn(untilMs);
         else if (!this.#applyEntry(machine.appliedIndex + 1, untilMs)) break;
         if (!machine.isWithinEntry) proposer.answerRefusedBatches();
         nowMs = clock.monotonicMs();
-        if (nowMs >= untilMs && machine.appliedIndex < target) {
-          this.#replica.syncs.applyThrottled++;
+        // Connections follow a change of users between two calls, before a later entry sends them a message. A replay sends none.
+        const hasNewUsers =
+          machine.definitions.revision("user") !== usersRevision &&
+          machine.appliedIndex >= this.#replica.guard.lastApplied.index;
+        if ((nowMs >= untilMs || hasNewUsers) && machine.appliedIndex < target) {
+          if (!hasNewUsers) this.#replica.syncs.applyThrottled++;
           wake();
           break;
         }

@@ -259,3 +259,23 @@ test("a follower that gets a forwarded change of a user in a snapshot passes the
   expect(talk.ask()).toEqual(["1"]);
   expect(world.time.nowMs - startMs).toBeLessThan(5000);
 });
+
+test.each(["ACL DELUSER u", "ACL SETUSER u resetchannels"])(
+  "a follower that catches up sends a subscriber nothing that was published after %s",
+  (change) => {
+    const world = worldOf(featureLevel);
+    const subscribers = [1, 2].map(() => new Talk(world, follower, "HELLO 3 AUTH u p", "CLIENT TRACKING ON"));
+    for (const subscriber of subscribers) subscriber.subscribe("news");
+    world.settle();
+    // It applies both entries at once. Closing the first client sends the messages so far to the second.
+    world.machine(follower).process.standStill(200);
+    const admin = new Talk(world, leader);
+    for (const line of [change, "PUBLISH news after"]) admin.ask(line);
+    world.run(200);
+    world.settle();
+    for (const subscriber of subscribers) {
+      expect(subscriber.takePushes()).toEqual([]);
+      expect(subscriber.ask("PING")).toEqual(["lost"]);
+    }
+  },
+);

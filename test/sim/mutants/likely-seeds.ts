@@ -68,6 +68,7 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   "piece-out-of-order": 54,
   "pin-used-database": 6,
   "pipeline-passes-script": 2,
+  "pop-blocks-unconfirmed": 104,
   "promise-does-not-bind-itself": 21,
   "proxy-sends-again": 3,
   "query-sees-index-changes": 2,

@@ -21,16 +21,19 @@ export const betweenFeatures: readonly Mutant[] = [
     find: "if (clients.hasOpenRequests) sender.wake();",
     replace: "",
   }),
-  ofWorkers(
-    "subscription-confirmed-early",
-    "a gateway confirms SUBSCRIBE after a second, although no node has heard of it",
-    {
-      file: "gateway/streamed-changes.ts",
-      find: "for (const done of waiting) clock.endOfTurn(done);\n    };",
-      replace:
-        "for (const done of waiting.splice(0)) clock.endOfTurn(done);\n    };\n    clock.after(confirmMsMax, release);",
-    },
-  ),
+  {
+    name: "subscription-confirmed-early",
+    summary: "a gateway confirms SUBSCRIBE after a second, although no node has heard of it",
+    histories: "gateways",
+    edits: [
+      {
+        file: "gateway/streamed-changes.ts",
+        find: "for (const done of waiting) clock.endOfTurn(done);\n    };",
+        replace:
+          "for (const done of waiting.splice(0)) clock.endOfTurn(done);\n    };\n    clock.after(confirmMsMax, release);",
+      },
+    ],
+  },
   ofWorkers("unsubscribe-passes-message", "UNSUBSCRIBE on a follower does not wait for earlier messages", {
     file: "server/client/catch-up-waits.ts",
     find: "(isActive || isSubscribing(call))",

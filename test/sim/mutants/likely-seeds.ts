@@ -94,6 +94,7 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   "snapshot-over-newer-state": 33,
   "snapshot-without-membership": 3,
   "stranded-at-old-leader": 20,
+  "subscription-confirmed-early": 179,
   "subscription-ignores-shards": 8,
   "takeover-keeps-fence": 3,
   "tier-moves-dead-value": 9,

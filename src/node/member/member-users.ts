@@ -21,16 +21,20 @@ export class MemberUsers {
   tick(): void {
     const { isLoaded, isWithinEntry } = this.#member.replica.stateMachine;
     if (!this.#hasServed && isLoaded && !isWithinEntry) this.applied();
+    this.#inForce.note();
   }
 
   restored(): void {
     this.applied();
+    this.#inForce.note();
   }
 
   applied(): void {
     const { followerReads, lag, raft, replica, witness } = this.#member;
     if (witness?.appliedIndex === 0) return;
     const isChanged = this.#inForce.follow(witness ?? replica.stateMachine, this.#hasServed);
+    // A node that catches up may follow thousands of changes, so it notes them only once a tick.
+    if (replica.stateMachine.appliedIndex >= raft.commitIndex) this.#inForce.note();
     if (!this.#hasServed && lag.hasCaughtUp) {
       const { shard } = replica.stateMachine.keyspace;
       this.#hasServed = shard === null || shard.table.ownsSlots(shard.id);

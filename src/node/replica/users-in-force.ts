@@ -35,6 +35,8 @@ export class UsersInForce {
   #revision: number;
   /** Of the users noted last, as text. */
   #noted: string;
+  /** Of the newest change, until that is noted. */
+  #unnotedIndex: LogIndex | null = null;
 
   constructor(options: UsersInForceOptions) {
     const { users, usersChanged } = options;
@@ -45,7 +47,7 @@ export class UsersInForce {
     usersChanged(this.#definitions, false);
   }
 
-  /** The state has moved on. True if the users may have changed. `isNew` is passed on. */
+  /** The state has moved on. True if the users may have changed. `isNew` is passed on. `note` is to follow. */
   follow({ appliedIndex, definitions }: AppliedDefinitions, isNew = false): boolean {
     const revision = definitions.revision("user");
     if (definitions === this.#definitions && revision === this.#revision) return false;
@@ -54,11 +56,15 @@ export class UsersInForce {
     this.#definitions = definitions;
     this.#revision = revision;
     usersChanged(definitions, isNew);
-    this.#note(appliedIndex);
+    this.#unnotedIndex = appliedIndex;
     return true;
   }
 
-  #note(index: LogIndex): void {
+  /** Writes the users to disk, if they have changed. */
+  note(): void {
+    const index = this.#unnotedIndex;
+    if (index === null) return;
+    this.#unnotedIndex = null;
     const { users, logger, failed } = this.#options;
     const all = [...this.#definitions.entries("user")];
     const text = JSON.stringify(all);

@@ -36,6 +36,7 @@ test("a node that starts anew goes by the users that it knew, until its state is
   definitions.set("user", "b\xff", "off ~\x80");
   before.users.follow({ appliedIndex: 9, definitions });
   before.users.follow({ appliedIndex: 10, definitions });
+  before.users.note();
   expect(before.told).toEqual(["", "ann", "ann b\xff"]);
   expect(readUsersNote(disk, "/node")).toEqual({
     index: 9,
@@ -60,7 +61,9 @@ test("a node that starts anew goes by the users that it knew, until its state is
 
 test("without users there is no note", () => {
   const disk = newDisk();
-  startNode(disk).users.follow({ appliedIndex: 3, definitions: new Definitions() });
+  const { users } = startNode(disk);
+  users.follow({ appliedIndex: 3, definitions: new Definitions() });
+  users.note();
   expect(disk.list("/node")).toEqual([]);
 });
 
@@ -68,7 +71,9 @@ test("a damaged note is an error that says what to do", () => {
   const disk = newDisk();
   const definitions = new Definitions();
   definitions.set("user", "ann", "on");
-  startNode(disk).users.follow({ appliedIndex: 3, definitions });
+  const { users } = startNode(disk);
+  users.follow({ appliedIndex: 3, definitions });
+  users.note();
   const file = disk.open(usersNotePath("/node"));
   file.write(new Uint8Array([0]), 5);
   file.close();

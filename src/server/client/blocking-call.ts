@@ -1,5 +1,5 @@
-// One blocking command of a client under `standalone yes`, from its first dispatch to its reply. In an outage it is held, sent and returned
-// many times; its deadline and a CLIENT UNBLOCK stay in force through all of that.
+// One blocking command of a client, from its first dispatch to its reply. In an outage it is held, sent and returned many times. A
+// CLIENT UNBLOCK stays in force through all of that, and under `standalone yes` its deadline does too.
 
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
@@ -19,7 +19,7 @@ export interface UnblockOptions {
 const attemptEveryMs = 100;
 
 export class BlockingCall {
-  /** On the monotonic clock; Infinity for no timeout. */
+  /** On the monotonic clock; Infinity if it has none. */
   readonly deadlineMs: number;
   /** It has been held or returned, so that only the rest of its time is left. */
   isDelayed = false;

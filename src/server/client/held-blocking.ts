@@ -24,19 +24,23 @@ export function verdictOnHeld(
 
 /** The record that `beginBlocking` has made for the call; null for any other call. */
 export function blockingOf(client: Client, call: HeldCall): BlockingCall | null {
-  return ownTimeoutMsOf(client, call) === null ? null : client.wait.blocking;
+  return mayBlock(call) ? client.wait.blocking : null;
 }
 
-/** The record of a call that is held until its own timeout, which begins at the first dispatch; null for any other call. */
+/** The record of a blocking call, whose own timeout begins at the first dispatch; null for any other call. */
 export function beginBlocking(client: Client, call: HeldCall, nowMs: number): BlockingCall | null {
-  const ownMs = ownTimeoutMsOf(client, call);
-  return ownMs === null ? null : (client.wait.blocking ??= new BlockingCall(nowMs + ownMs));
+  if (!mayBlock(call)) return null;
+  return (client.wait.blocking ??= new BlockingCall(nowMs + (ownTimeoutMsOf(client, call) ?? Infinity)));
 }
 
 /** The arguments of a call that has been held or returned: a blocking command waits only for the rest of its time. */
 export function argsWithRest(client: Client, call: HeldCall, nowMs: number): readonly string[] {
   const restMs = (blockingOf(client, call)?.deadlineMs ?? Infinity) - nowMs;
   return restMs === Infinity ? call.args : argsWithTimeout(call, restMs);
+}
+
+function mayBlock(call: HeldCall): boolean {
+  return call.command.timeoutOf !== undefined && timeoutMsOf(call) !== null;
 }
 
 /** As `timeoutMsOf`; null too if `standalone yes` does not apply. */

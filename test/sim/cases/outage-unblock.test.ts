@@ -1,4 +1,4 @@
-// CLIENT UNBLOCK and the timeouts of blocking commands under `standalone yes`, while a shard has no majority.
+// CLIENT UNBLOCK and the timeouts of blocking commands while a shard has no majority, mostly under `standalone yes`.
 
 import { expect, test } from "bun:test";
 import { long } from "../../support/long-tests.ts";
@@ -199,3 +199,15 @@ test.each([
   world.run(4000);
   expect(worker.talk.ask("LRANGE q 0 -1")).toEqual(["[job]"]);
 });
+
+test.each(["proxy", "standalone"])(
+  "with follower-mode %s, CLIENT UNBLOCK ends a command whose leader has just died",
+  (mode) => {
+    const { world, leader, followers } = threeNodes({ "follower-mode": mode });
+    const workers = ["BLPOP q 0", "XREAD BLOCK 0 STREAMS s $"].flatMap((line) =>
+      followers.map((follower) => new Worker(world, follower, line)),
+    );
+    leader.kill();
+    expectUnblocked(world, workers, 3000);
+  },
+);

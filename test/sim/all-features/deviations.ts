@@ -12,6 +12,7 @@ import { type Connection, errorOf, type Operation, signaturesOf, timeoutMsOf } f
  *   loss          the process has died or hangs
  *   memory        the process, or a node, is short of memory
  *   disk          a node is short of disk space
+ *   full log      the node takes no entries until its snapshot is written
  *   restart       all nodes of a shard restart, without waiting for gateways to catch up
  *   snapshot      the node has installed a snapshot in the place of entries that it has not applied
  *   successor     one of several shards has a new leader that had just done so
@@ -35,6 +36,7 @@ export type CauseKind =
   | "loss"
   | "memory"
   | "disk"
+  | "full log"
   | "restart"
   | "snapshot"
   | "successor"
@@ -228,8 +230,10 @@ export const acceptedDeviations: readonly Row[] = [
     deviation: "message",
     cause:
       "At that command, its node or gateway has no leader, or cannot catch up with it within half of `election-timeout`. Or no node of another shard tells its notifications within that time.",
-    holds: ({ had, hasWaited, operation }) =>
-      (hasWaited || operation.lacksLeader) && ["server", "loss", "lossy", "memory"].some((kind) => had(kind)),
+    holds: ({ connection, had, hasWaited, operation }) =>
+      (hasWaited && had("full log", connection.target)) ||
+      ((hasWaited || operation.lacksLeader) &&
+        ["server", "loss", "lossy", "memory"].some((kind) => had(kind))),
   },
   {
     deviation: "overtaken message",

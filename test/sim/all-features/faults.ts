@@ -138,6 +138,8 @@ export class Faults {
       else now.joined = void now.joined?.();
       if (member?.raft.isRemoved === true) now.left ??= beginCause(context, "removed", [machine]);
       else now.left = void now.left?.();
+      if (member?.compactor.holdsWrites === true) now.emptied ??= beginCause(context, "full log", [machine]);
+      else now.emptied = void now.emptied?.();
       if (!leading) now.end?.();
       if (leading !== before.leading)
         now.end = leading && shards.length === 1 ? beginCause(context, "leading", [machine]) : undefined;

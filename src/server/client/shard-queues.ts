@@ -369,15 +369,13 @@ export class ShardQueues {
     if (instead === null && outcome.kind === "no-script" && this.#waitsForScript(place, encoded)) return;
     if (instead === null && !isMoved && outcome.kind !== "migrating") return this.#answer(place, encoded);
     this.#discountHold(place);
-    if (!isMoved || !this.#awaitsPins(place, outcome.slot)) place.detours++;
+    const isTargetKnown = isMoved ? remoteShards.redirected(outcome.slot, outcome.address) : instead !== null;
+    if (!isMoved || !this.#awaitsOwnLog(place, outcome.slot, isTargetKnown)) place.detours++;
     place.refusal = new Uint8Array(shown);
     place.returnCount = 0;
     this.#placeOf.delete(sent);
     place.sent = instead ?? sent;
-    this.#markForResend(
-      place,
-      isMoved ? remoteShards.redirected(outcome.slot, outcome.address) : instead !== null,
-    );
+    this.#markForResend(place, isTargetKnown);
   }
 
   /** When the reply to `sent` can go straight to the output. Null if it has to be kept whole. */
@@ -453,10 +451,14 @@ export class ShardQueues {
     return this.#options.node.catchUp(() => this.answered(sent, copy));
   }
 
-  /** The other shard has found another slot for the command: this node has yet to apply a change of the pins, and there is time for that. */
-  #awaitsPins({ sent, returnedMs }: ShardPlace, slot: number): boolean {
+  /**
+   * A redirection shows that this node has yet to apply a change, and there is time for that. The other shard has found another slot for
+   * the command by newer pins, or names a node that gives no new route, such as one of this shard.
+   */
+  #awaitsOwnLog({ sent, returnedMs }: ShardPlace, slot: number, isTargetKnown: boolean): boolean {
     const { clock, node } = this.#options;
-    if (slotsOfCall(this.client.context.commands, sent, node.pins).includes(slot)) return false;
+    const isSameSlot = slotsOfCall(this.client.context.commands, sent, node.pins).includes(slot);
+    if (isSameSlot && (isTargetKnown || this.client.followerMode !== "standalone")) return false;
     return returnedMs === 0 || clock.monotonicMs() - returnedMs < this.#timeoutMs;
   }
 

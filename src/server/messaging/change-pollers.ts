@@ -18,6 +18,8 @@ export interface ChangePollersOptions {
   readonly cluster: Pick<ClusterPort, "keyspace" | "nodeId" | "shards">;
   readonly followerMode: () => FollowerMode;
   readonly isWanted: () => boolean;
+  /** This node has a leader, and what it applies is new. */
+  readonly isCurrent: () => boolean;
   /** How long `afterStart` waits for a shard that fails to answer; with 0, until the first failure. */
   readonly patienceMs: () => number;
   /** Keys come as pairs (key-changes.ts). */
@@ -60,6 +62,8 @@ export class ChangePollers {
   readonly #catchingUp: (() => void)[] = [];
   /** The slot table's revision at the last poll; null if no client wanted changes then. */
   #tableRevision: number | null = null;
+  /** At the last poll clients wanted changes, but this node may not have known all shards, as before the replay of its log. */
+  #wasWantedEarly = false;
   #isStopped = false;
 
   constructor(options: ChangePollersOptions) {
@@ -68,7 +72,10 @@ export class ChangePollers {
 
   /** Starts and ends readers as clients and shards come and go. Cheap. */
   poll(): void {
-    const { cluster, followerMode, isWanted, missed } = this.#options;
+    const { cluster, followerMode, isCurrent, isWanted, missed } = this.#options;
+    // Those clients have not waited for a shard that this node learns of only now.
+    const firstState = this.#wasWantedEarly ? "failing" : "starting";
+    this.#wasWantedEarly = isWanted() && !isCurrent();
     const own = isWanted() && !this.#isStopped && cluster.shards !== null ? cluster.keyspace!.shard : null;
     const revision = own?.table.revision ?? null;
     // A key of this shard may have migrated to a shard whose changes are not being received.
@@ -82,7 +89,8 @@ export class ChangePollers {
       cluster.shards?.closeConnections();
       missed();
     }
-    for (const id of shard?.remoteShards.keys() ?? []) if (!this.#readers.has(id)) this.#start(id);
+    for (const id of shard?.remoteShards.keys() ?? [])
+      if (!this.#readers.has(id)) this.#start(id, firstState);
     this.#update();
   }
 
@@ -159,10 +167,10 @@ export class ChangePollers {
     this.#readers.clear();
   }
 
-  #start(shardId: string): void {
+  #start(shardId: string, state: Reader["state"]): void {
     const reader: Reader = {
       shardId,
-      state: "starting",
+      state,
       cursor: firstCursor,
       address: "",
       failureCount: 0,

@@ -10,7 +10,10 @@ import type { Pins } from "../shard-state/pins.ts";
 import type { RemoteShardProxy } from "./remote-shard-proxy.ts";
 
 /** A node or a gateway. Its *home* is the shard of which the node is a member, or the one that the gateway's `join` names. */
-export interface Forwarder extends Pick<CommonClusterPort, "catchUp" | "clusterId" | "keyspace" | "leading"> {
+export interface Forwarder extends Pick<
+  CommonClusterPort,
+  "catchUp" | "clusterId" | "hasNewestState" | "keyspace" | "leading"
+> {
   readonly disposition: Disposition;
   /** The process is about to exit, and holds new data commands. */
   readonly isClosing: boolean;

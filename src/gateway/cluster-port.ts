@@ -7,6 +7,7 @@ import type { Gateway } from "./gateway.ts";
 export function clusterPortOf(current: () => Gateway): CommonClusterPort {
   return {
     leading: false,
+    hasNewestState: false,
     isWitness: false,
     isLoading: false,
     get clusterId() {

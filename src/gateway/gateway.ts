@@ -72,6 +72,7 @@ export class Gateway implements Forwarder {
   /** The gateway is about to exit, and holds new data commands. */
   isClosing = false;
   readonly leading = false;
+  readonly hasNewestState = false;
   readonly #options: GatewayOptions;
   readonly #map = new ClusterMap();
   readonly #forwarded: ForwardedCalls;

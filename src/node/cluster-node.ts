@@ -321,6 +321,10 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
     return this.#member?.raft.role === "leader" && this.#member.witness === null;
   }
 
+  get hasNewestState(): boolean {
+    return this.leading && !this.#member!.catchUp.mayBeOvertaken;
+  }
+
   get lastLeaderId(): NodeId {
     return this.#member?.lastLeaderId ?? noNode;
   }

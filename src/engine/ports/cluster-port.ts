@@ -36,6 +36,7 @@ export type CommonClusterPort = Pick<
   | "slots"
   | "stateError"
   | "waitForCopies"
+  | "hasNewestState"
   | "hasShards"
 >;
 
@@ -53,6 +54,8 @@ export interface ClusterPort {
   readonly currentTerm: number;
   /** Never true on a witness, which serves no client. */
   readonly leading: boolean;
+  /** It leads, and no follower can have applied and acknowledged an entry before it. Otherwise it needs `catchUp` for that. */
+  readonly hasNewestState: boolean;
   readonly isWitness: boolean;
   /** Null unless this node leads and serves. O(users + slots). */
   readonly stateForWitness: WitnessState | null;

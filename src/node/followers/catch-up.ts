@@ -22,6 +22,7 @@ export interface CatchUpOptions {
     readonly disposition: string;
     readonly haltError: string | null;
     readonly isLedByWitness: boolean;
+    readonly members: readonly unknown[];
     readonly witness: { readonly appliedIndex: number; want(index: number): void } | null;
   };
 }
@@ -61,10 +62,16 @@ export class CatchUp {
     this.#leaderLostMs = options.clock.monotonicMs();
   }
 
+  /** Committed entries wait to be applied here, while another member may answer its clients from them. */
+  get mayBeOvertaken(): boolean {
+    const { members, replica } = this.#options.member;
+    return replica.isApplyLate && members.length > 1;
+  }
+
   /** Calls `done` at the end of a turn once this node has caught up, or the time is up. False, without a call, if there is nothing to wait for. */
   wait(done: (hasCaughtUp: boolean) => void): boolean {
     const { clock, config, member } = this.#options;
-    const isSoleVoter = this.#isLeading && member.raft.leaseEndMs === Infinity;
+    const isSoleVoter = this.#isLeading && member.raft.leaseEndMs === Infinity && !this.mayBeOvertaken;
     const canApply = member.replica.stateMachine.isLoaded && member.haltError === null;
     if (isSoleVoter || !canApply) return false;
     const nowMs = clock.monotonicMs();

@@ -14,7 +14,7 @@ import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import type { Config } from "../../config/config.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { AppendEntries, InstallSnapshot } from "../../raft/types.ts";
-import { levelOf, type Message, type Ready, type Term } from "../../raft/types.ts";
+import { levelOf, type LogIndex, type Message, type Ready, type Term } from "../../raft/types.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { HardStateFile } from "../../storage/notes/hard-state.ts";
@@ -98,6 +98,7 @@ export class Replica {
   #waiting: { readonly message: AppendEntries; readonly records: Uint8Array } | null = null;
   readonly pipelineLimit: PipelineLimit;
   #stopped = false;
+  #applyTarget: LogIndex = 0;
 
   constructor(options: ReplicaOptions) {
     this.raft = options.raft;
@@ -542,9 +543,14 @@ export class Replica {
 
   // ── Apply ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
+  /** The last turn has left committed entries unapplied: they take long, or wait for cold values. */
+  get isApplyLate(): boolean {
+    return this.stateMachine.appliedIndex < this.#applyTarget;
+  }
+
   #apply(): void {
     const machine = this.stateMachine;
-    const target = Math.min(this.raft.commitIndex, this.log.lastIndex);
+    const target = (this.#applyTarget = Math.min(this.raft.commitIndex, this.log.lastIndex));
     if (machine.appliedIndex >= target || !machine.isLoaded || this.#stopped) return;
     const isAwaited = this.#ledTerm === 0 && this.sync.isUnderWay;
     const startMs = this.#clock.monotonicMs();

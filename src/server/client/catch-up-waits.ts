@@ -34,7 +34,7 @@ const noCalls: readonly LocalCall[] = [];
 
 /** The clients of one node that wait for it to catch up. */
 export class CatchUpWaits {
-  readonly #cluster: Pick<ClusterPort, "catchUp" | "leading">;
+  readonly #cluster: Pick<ClusterPort, "catchUp" | "hasNewestState" | "leading">;
   readonly #waiting = new Set<Client>();
   readonly #unsubscribing = new Set<Client>();
   readonly #alongside = new Map<Client, CatchUp>();
@@ -44,7 +44,7 @@ export class CatchUpWaits {
   /** All of that input had arrived when the wait began; otherwise the wait counts for the first command only. */
   #isForAllInput = false;
 
-  constructor(cluster: Pick<ClusterPort, "catchUp" | "leading">) {
+  constructor(cluster: Pick<ClusterPort, "catchUp" | "hasNewestState" | "leading">) {
     this.#cluster = cluster;
   }
 
@@ -89,7 +89,7 @@ export class CatchUpWaits {
 
   /** As `holds`, for a command that is about to be refused for lack of permission. */
   holdsRefusal(client: Client): boolean {
-    return client.access.awaitsConfirmation || (!this.#cluster.leading && this.#hold(client));
+    return client.access.awaitsConfirmation || (!this.#cluster.hasNewestState && this.#hold(client));
   }
 
   /** A new subscriber would get older messages or none, and one that leaves would miss its last ones. */
@@ -103,7 +103,7 @@ export class CatchUpWaits {
     return isWaiting;
   }
 
-  /** With `shards` the client waits for messages, which a leader has; otherwise for the users. */
+  /** With `shards` the client waits for messages, which a leader usually has; otherwise for the users. */
   #hold(client: Client, shards: OtherShards | null = null): boolean {
     if (client === this.#released && this.#hasWaitedFor(shards)) {
       if (!this.#isForAllInput) this.#released = null;
@@ -175,7 +175,7 @@ export function needsCatchUp(context: LocalContext, command: LocalCommand, args:
   const isCheckedLater = command.group === "transactions" && command.keySpecs.length === 0;
   // Nodes and operators need RAFT.* in every state.
   const isExempt = isCheckedLater || command.group === "raft" || command.flags.includes("no_auth");
-  return !isExempt && !cluster.leading && server.access.isDefined(client.user);
+  return !isExempt && !cluster.hasNewestState && server.access.isDefined(client.user);
 }
 
 /**

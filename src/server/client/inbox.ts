@@ -294,7 +294,7 @@ export class Inbox implements InboxPort, TrackingClient {
       if (--openCount === 0) done(hasCaughtUp);
     };
     const begin = (): boolean => {
-      if (!cluster.leading && cluster.catchUp(ended)) openCount++;
+      if (!cluster.hasNewestState && cluster.catchUp(ended)) openCount++;
       if (this.#messaging.source.afterOtherShards(shards, ended)) openCount++;
       return openCount > 0;
     };

@@ -5,7 +5,7 @@
 
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 
-export type UsersSource = Pick<ClusterPort, "catchUp" | "leading">;
+export type UsersSource = Pick<ClusterPort, "catchUp" | "hasNewestState">;
 
 /** One for each connection. */
 export class LoginConfirmation {
@@ -42,7 +42,7 @@ export class LoginConfirmation {
   /** Does nothing if the login is confirmed, or a question is under way. */
   ask(): void {
     if (this.isConfirmed || this.#isAsking) return;
-    if (this.#cluster.leading) {
+    if (this.#cluster.hasNewestState) {
       this.#state = "confirmed";
       return;
     }

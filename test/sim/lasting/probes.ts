@@ -160,6 +160,6 @@ export function isFailure(text: string): boolean {
   return text.startsWith("-") || text === "closed";
 }
 
-function isUnknown(text: string): boolean {
+export function isUnknown(text: string): boolean {
   return text.startsWith("-TIMEOUT") || text === "closed";
 }

@@ -14,7 +14,7 @@ import { doctor } from "../machines/operator-view.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { usualNetwork } from "../world/virtual-network.ts";
 import { type LastingFaults, megabits } from "./lasting-faults.ts";
-import { type Exchange, isFailure, Probes } from "./probes.ts";
+import { type Exchange, isFailure, isUnknown, Probes } from "./probes.ts";
 
 export const electionMs = 400;
 /** The longest pause that the faults of one history may cause. */
@@ -122,8 +122,8 @@ export class ProgressCheck {
         throw new Error(
           `${what} ${text === "" ? "has no reply" : "was answered"} after ${tookMs} ms; ${whole.describe()}`,
         );
-      // A node cannot see that another shard is still replicating a large write.
-      const mayTimeOut = text.startsWith("-TIMEOUT") && this.#replicationMs > 0;
+      // A node cannot see that its leader or another shard is still replicating a large write. Under `standalone yes` it closes the connection.
+      const mayTimeOut = isUnknown(text) && this.#replicationMs > 0;
       const mayFail = !isGateway && (mayTimeOut || answeredMs <= this.#struckMs + pauseMsMax + smallMsMax);
       if (isFailure(text) && !mayFail)
         throw new Error(`${what} got ${text} at ${Math.round(answeredMs)} ms; ${whole.describe()}`);

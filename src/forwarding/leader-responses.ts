@@ -3,6 +3,7 @@
 
 import { assert } from "../base/assert.ts";
 import { asBytes, type ByteRange } from "../base/byte-range.ts";
+import { isBetweenNodes } from "../engine/command.ts";
 import { timeoutMsOf } from "../engine/requests/call-timeout.ts";
 import type { FrameItems, ProxyResponse } from "../peer/proxy-codec.ts";
 import type { NodeId } from "../raft/types.ts";
@@ -44,11 +45,21 @@ export class LeaderResponses {
     if (client === undefined || client.leader !== from) return;
     if (response.kind === "notExecuted") this.returned(client, response.requestId);
     else if (response.kind === "waits")
-      this.adopt(client, response.requestId, readWaitingCall(response.bytes));
+      this.#waits(client, response.requestId, readWaitingCall(response.bytes));
     else if (response.kind === "report") takeReport(client, response.requestId, response.bytes);
     else if (response.kind === "unlogged") markUnlogged(client, response.requestId);
     else if (response.kind === "part") this.large.receive(client, response);
     else this.#take(client, response);
+  }
+
+  /**
+   * An internal command may take over the waiter id of an earlier one, whose end this node has perhaps not applied yet. So it is adopted only
+   * when this node applies it.
+   */
+  #waits(client: OriginClient, requestId: number, call: WaitingCall | null): void {
+    const command = client.outstanding.find((each) => each.requestId === requestId)?.request.command;
+    const mayReuseId = command !== undefined && isBetweenNodes(command) && (call?.waiterId ?? 0) > 0;
+    if (!mayReuseId || this.#options.hasLog === false) this.adopt(client, requestId, call);
   }
 
   /** `response` ends a request. */

@@ -2,6 +2,7 @@
 // the state machine decides, alike on all nodes; here the answer finds its way to the client.
 
 import { assert } from "../../base/assert.ts";
+import { isBetweenNodes } from "../../engine/command.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import type { BlockingPop } from "../../engine/requests/blocking-pop.ts";
 import { ownWrite } from "../../engine/requests/own-call.ts";
@@ -67,7 +68,11 @@ export class BlockedRequests implements WaitingAnswers {
 
   /** `request` waits as number `waiterId`; it stays open. */
   add(waiterId: number, request: Request): void {
-    assert(!this.#waiterIds.has(request.requester), "a requester to have one blocked command at most");
+    // A follower of version 0.19 may send a RAFT.RESERVE while its last one still waits.
+    assert(
+      !this.#waiterIds.has(request.requester) || isBetweenNodes(request.command),
+      "a requester to have one blocked command at most",
+    );
     request.requester.open.put(request, waiterId > 0 ? "batch" : "reads");
     request.keepOnlyStrings();
     this.#requests.set(waiterId, request);

@@ -42,6 +42,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
   outcome: { error: string | null } | null = { error: null };
   waiting: ((error: string | null) => void)[] = [];
 
+  get hasNewestState(): boolean {
+    return this.leading;
+  }
+
   stateError(): string | null {
     return this.stateErrorText;
   }

@@ -116,10 +116,11 @@ export class Faults {
       forgotAtMs.set(machine, nowMs);
       beginCause(context, "snapshot", [machine])();
       const firstMs = Math.min(...all.map((each) => (each.isWitness ? nowMs : (forgotAtMs.get(each) ?? -1))));
-      if (firstMs >= Math.max(0, sinceMs)) beginRestart(context, all)();
-      // A slower succession concerns only what has been open throughout: the cause ends before it begins.
-      else if (firstMs >= 0)
-        context.causes.begin("restart", machine.name, nowMs).toMs = firstMs - context.causes.aftermathMs;
+      // So does a slower succession, for a gateway that has a fault at its beginning and at its end.
+      const isMissedBy = ({ name }): boolean =>
+        [firstMs, nowMs].every((atMs) => context.causes.had("server", [atMs, atMs], name));
+      if (firstMs >= 0 && (firstMs >= sinceMs || context.world.gateways.some(isMissedBy)))
+        beginRestart(context, all)();
     };
     const stepped = (machine) => {
       const { leading, member } = machine.process.node;

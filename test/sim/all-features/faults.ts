@@ -115,12 +115,13 @@ export class Faults {
       const sinceMs = nowMs - electionTimeoutsOfRestart * context.swarm.electionTimeoutMs;
       forgotAtMs.set(machine, nowMs);
       beginCause(context, "snapshot", [machine])();
-      const firstMs = Math.min(...all.map((each) => (each.isWitness ? nowMs : (forgotAtMs.get(each) ?? -1))));
-      // So does a slower succession, for a gateway that has a fault at its beginning and at its end.
+      const firstMs = Math.min(
+        ...all.map((each) => (each.isWitness ? nowMs : (forgotAtMs.get(each) ?? -Infinity))),
+      );
+      // A slow succession counts too if a gateway has had a fault at its beginning and at its end.
       const isMissedBy = ({ name }): boolean =>
         [firstMs, nowMs].every((atMs) => context.causes.had("server", [atMs, atMs], name));
-      if (firstMs >= 0 && (firstMs >= sinceMs || context.world.gateways.some(isMissedBy)))
-        beginRestart(context, all)();
+      if (firstMs >= sinceMs || context.world.gateways.some(isMissedBy)) beginRestart(context, all)();
     };
     const stepped = (machine) => {
       const { leading, member } = machine.process.node;

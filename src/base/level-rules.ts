@@ -306,6 +306,8 @@ export const ruleLevels = {
   listsEmptyName: 20,
   /** A prepared part that only publishes locks the id of its transaction, and not the key with the empty name. */
   locksMessagesById: 20,
+  /** A node that polls another shard's changes learns whether that shard has the same users. */
+  tellsUsersDigest: 20,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

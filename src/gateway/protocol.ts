@@ -97,6 +97,8 @@ export interface ShardState {
   readonly indexes: readonly (readonly [kind: "index" | "alias", name: string, text: string])[];
   /** It changes with every SCRIPT FLUSH. */
   readonly flushCount: number;
+  /** As in `DefinitionVersions`; missing from a node of version 0.19. */
+  readonly usersDigest?: number;
   /** Null while the cluster is the only shard. */
   readonly sharding: {
     readonly slots: readonly Omit<SlotRun, "settledEpoch">[];

@@ -1,8 +1,6 @@
 // Receives the messages and the changed keys of one shard. They come from its leader. The gateway remembers the index of the last entry
 // whose messages it has, and continues there after a failover. If the new leader lacks some, the other members are asked.
 
-import type { Clock } from "../base/clock.ts";
-import type { Config } from "../config/config.ts";
 import type { SubscriptionKind } from "../engine/ports/client-port.ts";
 import type { LinkCalls } from "../forwarding/link-calls.ts";
 import { subscriptionKinds } from "../keyspace/subscriber-counts.ts";
@@ -10,13 +8,11 @@ import type { LogIndex, Term } from "../raft/types.ts";
 import { markedKeysOfPlain } from "../server/messaging/key-changes.ts";
 import type { Messaging } from "../server/messaging/messaging.ts";
 import { mayMatchEvents } from "../server/messaging/shard-changes.ts";
-
+import { HeldPushes, type HeldPushesOptions } from "./held-pushes.ts";
 import type { FollowedKinds } from "./protocol.ts";
 import type { ShardWatch } from "./shard-watch.ts";
 
-export interface ShardStreamOptions {
-  readonly clock: Clock;
-  readonly config: Config;
+export interface ShardStreamOptions extends Omit<HeldPushesOptions, "dropped"> {
   readonly requests: LinkCalls;
   readonly messaging: Pick<Messaging, "monitors" | "send" | "subscriptions" | "tracking">;
   /** Disconnects the clients with a subscription that `isAffected` names. */
@@ -43,6 +39,7 @@ export class ShardStream {
   hearsKeys = false;
   /** The messages up to this entry have been delivered; null before the first answer. */
   index: LogIndex | null = null;
+  readonly pushes: HeldPushes;
   readonly #options: ShardStreamOptions;
   #messages: Listening | null = null;
   #keys: Listening | null = null;
@@ -60,6 +57,12 @@ export class ShardStream {
     this.watch = watch;
     this.kinds = kinds;
     this.#options = options;
+    const dropped = (): void => {
+      options.disconnect(this.#concerns);
+      options.messaging.tracking.changesMissed();
+      options.messaging.send();
+    };
+    this.pushes = new HeldPushes({ ...options, dropped });
   }
 
   /** The leader lacks the next messages, and they are sought on the other members. */
@@ -72,6 +75,7 @@ export class ShardStream {
     this.#stopMessages();
     this.#stopKeys();
     this.#counts?.cancel();
+    this.pushes.drop();
     if (this.kinds === "all") this.#options.disconnect(() => true);
   }
 
@@ -79,6 +83,7 @@ export class ShardStream {
   update(isTick: boolean): void {
     const { link, openLinks, term } = this.watch;
     this.watch.followedLink = link;
+    this.pushes.update();
     if (link !== 0) this.#count(link);
     if (isTick && this.#hasAdvanced) this.#lacking.clear();
     this.#hasAdvanced &&= !isTick;
@@ -154,9 +159,12 @@ export class ShardStream {
     this.index = index;
     this.#gapSinceMs = Infinity;
     if (link === this.watch.link) advanced(link, index);
-    for (let at = 2; at + 2 < texts.length; at += 3)
-      messaging.subscriptions.publish(texts[at + 1]!, texts[at + 2]!, texts[at] === "1");
-    messaging.send();
+    if (texts.length === 2) return messaging.send();
+    this.pushes.pass(texts, () => {
+      for (let at = 2; at + 2 < texts.length; at += 3)
+        messaging.subscriptions.publish(texts[at + 1]!, texts[at + 2]!, texts[at] === "1");
+      messaging.send();
+    });
   }
 
   /** A member without a link may have the next messages, so it is given `leader-wait-timeout` to come back. */
@@ -207,8 +215,12 @@ export class ShardStream {
       }
       const isComplete = texts[1] === "1";
       const rest = texts.slice(2);
-      if (!isComplete) messaging.tracking.changesMissed();
-      messaging.tracking.changedElsewhere(texts[0] === "marked" ? rest : markedKeysOfPlain(rest, isComplete));
+      this.pushes.pass(rest, () => {
+        if (!isComplete) messaging.tracking.changesMissed();
+        messaging.tracking.changedElsewhere(
+          texts[0] === "marked" ? rest : markedKeysOfPlain(rest, isComplete),
+        );
+      });
     });
     this.#keys = { link, cancel };
   }

@@ -17,7 +17,7 @@ import type { ShardWatch } from "./shard-watch.ts";
 
 export interface StreamedChangesOptions extends Pick<
   ShardStreamOptions,
-  "advanced" | "clock" | "config" | "counted"
+  "advanced" | "catchUp" | "clock" | "config" | "counted"
 > {
   readonly links: () => ClusterLinks;
   readonly clients: MessagingClients;
@@ -41,6 +41,9 @@ export class StreamedChanges implements MessageSource {
     shard: new Set(),
   };
   #hasChanges = false;
+  /** The home's `usersDigest` before the last catch-up. The first view on a link has a digest, but not yet the gateway's users. */
+  #usersDigest: number | undefined;
+  #isCatchingUp = false;
   readonly #subscribing: (() => void)[] = [];
   readonly #behindGap: (() => void)[] = [];
   readonly #awaitingKeys = new Set<() => void>();
@@ -63,7 +66,16 @@ export class StreamedChanges implements MessageSource {
     });
     for (const stream of before) if (!this.streams.includes(stream)) stream.stop();
     for (const stream of this.streams) stream.update(isTick);
+    if (watches.size > 1) this.#followUsers(home?.state?.usersDigest);
     if (!this.#hasGap) for (const done of this.#behindGap.splice(0)) this.#options.clock.endOfTurn(done);
+  }
+
+  #followUsers(digest: number | undefined): void {
+    if (digest === this.#usersDigest || this.#isCatchingUp) return;
+    this.#isCatchingUp = this.#options.catchUp((hasCaughtUp) => {
+      this.#isCatchingUp = false;
+      if (hasCaughtUp) this.#usersDigest = digest;
+    });
   }
 
   afterGap(done: () => void): boolean {
@@ -77,12 +89,10 @@ export class StreamedChanges implements MessageSource {
     );
     const sync = { args: ["sync"], waitMs: config.get("election-timeout") / 2, limitsReply: true };
     let openCount = others.length;
-    for (const { watch } of others)
+    for (const { pushes, watch } of others)
       links().requests.askLeader(
         { ...sync, link: () => links().followedLinkTo(watch.id), confirm: links().confirm },
-        () => {
-          if (--openCount === 0) clock.endOfTurn(done);
-        },
+        () => pushes.after(() => --openCount === 0 && clock.endOfTurn(done)),
       );
     return others.length > 0;
   }
@@ -92,11 +102,17 @@ export class StreamedChanges implements MessageSource {
   }
 
   #newStream(watch: ShardWatch, kinds: FollowedKinds): ShardStream {
-    const { advanced, clients, clock, config, links } = this.#options;
+    const { advanced, catchUp, clients, clock, config, links } = this.#options;
     // Keys may migrate to the new shard before its changes are received.
     this.#messaging.tracking.changesMissed();
     return new ShardStream(watch, kinds, {
       advanced,
+      catchUp,
+      usersDiffer: () => {
+        const digest = watch.state?.usersDigest;
+        const areBothTold = digest !== undefined && links().home?.state?.usersDigest !== undefined;
+        return kinds === "local" && areBothTold && digest !== this.#usersDigest;
+      },
       counted: this.#options.counted,
       clock,
       config,

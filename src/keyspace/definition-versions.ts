@@ -6,6 +6,7 @@
 //
 // A deleted definition keeps its version forever, or an older message would bring it back.
 
+import { murmurHash32 } from "../base/murmur-hash.ts";
 import type { DefinitionKind } from "./definitions.ts";
 
 /** The kinds of definition that all shards share. Scripts are not among them: clients load those on each shard. */
@@ -48,6 +49,8 @@ export class DefinitionVersions {
   readonly #versions = new Map<string, NamedVersion>();
   /** Rises with every change. Not replicated. */
   revision = 0;
+  /** Equal on two nodes, also of different shards, if they have the same version of every user. */
+  usersDigest = 0;
 
   get size(): number {
     return this.#versions.size;
@@ -73,6 +76,8 @@ export class DefinitionVersions {
   /** Sets the local version of a definition. */
   take(kind: SharedKind, name: string, { atMs, shardId }: DefinitionVersion): void {
     const key = `${kind} ${name}`;
+    if (kind === "user")
+      this.usersDigest ^= hashOf(name, this.#versions.get(key)) ^ hashOf(name, { atMs, shardId });
     this.#versions.delete(key);
     this.#versions.set(key, { kind, name, atMs, shardId, revision: ++this.revision });
   }
@@ -82,4 +87,8 @@ export class DefinitionVersions {
     if (revision === this.revision) return;
     for (const version of this.#versions.values()) if (version.revision > revision) yield version;
   }
+}
+
+function hashOf(name: string, version: DefinitionVersion | undefined): number {
+  return version === undefined ? 0 : murmurHash32(`${name} ${version.atMs} ${version.shardId}`, 0);
 }

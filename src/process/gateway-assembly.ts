@@ -111,6 +111,7 @@ export class GatewayAssembly {
           config,
           clients,
           links: () => this.gateway.links,
+          catchUp: (done) => this.gateway.catchUp(done),
           advanced: (link, index) => this.gateway.proxy.advance(link, index),
           counted: (texts) => {
             addInnerCounts(this.server.statistics, commands, texts);

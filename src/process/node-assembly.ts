@@ -164,6 +164,7 @@ export class NodeAssembly {
         this.#memberChanged();
       },
       announce: () => this.#member?.raft.announceCommit(),
+      hasNewUsers: () => this.#member?.users.areBehind === true,
       appliesPastEntries: () => this.#appliesPastEntries,
       published: (channel, message, kind) => this.#gateways.published(channel, message, kind),
       eventsMissed: () => this.#gateways.eventsMissed(),

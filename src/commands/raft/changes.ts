@@ -13,6 +13,9 @@ import { answerTexts } from "../../shard-entries/cross-shard/parts.ts";
 /** The longest time that a poll stays unanswered. */
 export const pollWaitMs = 500;
 
+/** The last argument of a poll whose answer is to end with the shard's `usersDigest`. */
+export const usersWord = "users";
+
 /** The poll for the changes of `shardId` after `cursor`. */
 export function changesArgs(
   shardId: string,
@@ -37,7 +40,7 @@ export const changesCommand = localCommand({
   since: "0.12.0",
   summary: "Internal: waits for changes of keys, for the clients of another shard.",
   internal: true,
-  syntax: "shard-id kind buffer-id count:int revision:int [node-id:int]",
+  syntax: "shard-id kind buffer-id count:int revision:int [node-id:int] [word]",
   isAllowedForNodes: true,
   // A subscriber must not get the notifications of earlier writes, which this node may have yet to apply.
   readsReplicated: (_, [, , kind, bufferId]) => kind === "events" && bufferId === "",
@@ -57,7 +60,8 @@ export const changesCommand = localCommand({
       readerId,
       ({ cursor, isComplete, texts }) => {
         const head = [cursor.bufferId, String(cursor.count), String(cursor.revision), isComplete ? "1" : "0"];
-        later.answer((out) => answerTexts(out, [...head, ...texts]));
+        const tail = numbers[3] === usersWord ? [String(cluster.keyspace?.editions?.usersDigest ?? 0)] : [];
+        later.answer((out) => answerTexts(out, [...head, ...texts, ...tail]));
       },
     );
   },

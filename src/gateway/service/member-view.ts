@@ -55,7 +55,12 @@ export class MemberViews {
       ...[raft.membershipIndex, replica.reads.proof()],
       ...[this.#config.get("election-timeout"), this.#config.get("response-timeout")],
       ...[keyspace, keyspace.level, keyspace.limits, keyspace.pins, levelOfAllShards(keyspace)],
-      ...[definitions.revision("index"), definitions.revision("alias"), definitions.clearCount],
+      ...[
+        definitions.revision("index"),
+        definitions.revision("alias"),
+        definitions.clearCount,
+        member.users.digest,
+      ],
       ...[shard, shard?.revision, shard?.table.revision, shard?.departed.size, shard?.lost.size],
     ];
     if (signature.every((each, at) => each === this.#signature[at])) return;
@@ -83,7 +88,7 @@ export class MemberViews {
     });
   }
 
-  #stateOf({ members, replica, reports }: ClusterMember): ShardState {
+  #stateOf({ members, replica, reports, users }: ClusterMember): ShardState {
     const { appliedIndex, keyspace } = replica.stateMachine;
     const { definitions, level, limits, pins, shard } = keyspace;
     return {
@@ -98,6 +103,7 @@ export class MemberViews {
         Array.from(definitions.entries(kind), ([name, text]) => [kind, name, text] as const),
       ),
       flushCount: definitions.clearCount,
+      usersDigest: users.digest,
       sharding: shard && {
         slots: shard.table.runs(),
         others: Array.from(shard.remoteShards, ([id, { nodes }]) => ({

@@ -8,6 +8,8 @@ type UsingMember = Pick<ClusterMember, "followerReads" | "lag" | "raft" | "repli
 
 /** One for each member. */
 export class MemberUsers {
+  /** `DefinitionVersions.usersDigest` of the users in force. */
+  digest = 0;
   readonly #member: UsingMember;
   readonly #inForce: UsersInForce;
   /** This node has caught up since its start, in a shard with slots: a new shard gets older users from the others. */
@@ -18,9 +20,15 @@ export class MemberUsers {
     this.#inForce = new UsersInForce({ ...files, ...events, logger });
   }
 
+  /** The entries that are being applied have changed users, and `applied` has yet to follow. */
+  get areBehind(): boolean {
+    const { definitions, isLoaded } = this.#member.replica.stateMachine;
+    return isLoaded && this.#inForce.areBehind(definitions);
+  }
+
   tick(): void {
     const { isLoaded, isWithinEntry } = this.#member.replica.stateMachine;
-    if (!this.#hasServed && isLoaded && !isWithinEntry) this.applied();
+    if ((!this.#hasServed || this.areBehind) && isLoaded && !isWithinEntry) this.applied();
     this.#inForce.note();
   }
 
@@ -32,6 +40,7 @@ export class MemberUsers {
   applied(): void {
     const { followerReads, lag, raft, replica, witness } = this.#member;
     if (witness?.appliedIndex === 0) return;
+    this.digest = replica.stateMachine.keyspace.editions?.usersDigest ?? 0;
     const isChanged = this.#inForce.follow(witness ?? replica.stateMachine, this.#hasServed);
     // A node that catches up may follow thousands of changes, so it notes them only once a tick.
     if (replica.stateMachine.appliedIndex >= raft.commitIndex) this.#inForce.note();

@@ -18,7 +18,7 @@ import { SubscriberReports } from "./subscriber-reports.ts";
 /** `channel` and `shard`: a client has published it. `event`: a keyspace notification. `local-event`: one that only this node has seen. */
 export type MessageKind = "channel" | "shard" | "event" | "local-event";
 
-export interface AppliedChangesOptions {
+export interface AppliedChangesOptions extends Pick<MessageSource, "hasNewUsers"> {
   readonly config: Config;
   readonly clock: Clock;
   readonly cluster: ClusterPort;
@@ -41,6 +41,7 @@ export class AppliedChanges implements MessageSource {
   readonly shardChanges: ShardChanges;
   readonly afterSubscribing: readonly MessageWait[] = [(done) => this.#reports.afterReport(done)];
   readonly afterSubscribingToEvents: MessageWait = (done) => this.shardChanges.eventReaders.afterStart(done);
+  readonly hasNewUsers: MessageSource["hasNewUsers"];
   readonly #messaging: Messaging;
   readonly #options: AppliedChangesOptions;
   readonly #reports: SubscriberReports;
@@ -57,6 +58,7 @@ export class AppliedChanges implements MessageSource {
     const { subscriptions, tracking } = messaging;
     this.#messaging = messaging;
     this.#options = options;
+    this.hasNewUsers = options.hasNewUsers;
     this.#reports = new SubscriberReports({ ...options, subscriptions });
     this.#gaps = new MessageGaps({ ...options, skipped: () => this.shardChanges.entriesSkipped() });
     this.shardChanges = new ShardChanges({

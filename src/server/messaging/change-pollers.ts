@@ -5,7 +5,7 @@ import { rulesAt } from "../../base/level-rules.ts";
 import type { ChangeBatch, ChangeCursor, ChangeKind } from "../../engine/ports/changes-port.ts";
 import type { FollowerMode } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
-import { batchIn, changesArgs, pollWaitMs } from "../../commands/raft/changes.ts";
+import { batchIn, changesArgs, pollWaitMs, usersWord } from "../../commands/raft/changes.ts";
 import type { Config } from "../../config/config.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { hasReached } from "./change-buffer.ts";
@@ -15,7 +15,7 @@ export interface ChangePollersOptions {
   readonly kind: ChangeKind;
   readonly clock: Clock;
   readonly config: Config;
-  readonly cluster: Pick<ClusterPort, "keyspace" | "nodeId" | "shards">;
+  readonly cluster: Pick<ClusterPort, "catchUp" | "keyspace" | "leading" | "nodeId" | "shards">;
   readonly followerMode: () => FollowerMode;
   readonly isWanted: () => boolean;
   /** This node has a leader, and what it applies is new. */
@@ -198,13 +198,30 @@ export class ChangePollers {
       reader.state === "starting" && (failureCount === 0 || !this.#isPatient(reader))
         ? electionMs
         : pollWaitMs + 2 * electionMs;
-    const isMarked = kind === "keys" && rulesAt(cluster.shards.levelOf(shardId)).marksChanges;
-    const args = changesArgs(shardId, kind, cursor, isMarked ? cluster.nodeId : null);
+    const { marksChanges, tellsUsersDigest } = rulesAt(cluster.shards.levelOf(shardId));
+    const plainArgs = changesArgs(shardId, kind, cursor, marksChanges ? cluster.nodeId : null);
+    const args = tellsUsersDigest ? [...plainArgs, usersWord] : plainArgs;
     reader.openPoll = args;
-    cluster.shards.poll(address, args, timeoutMs, (answer) => {
+    const end = (batch: ChangeBatch | null): void => {
       if (this.#readers.get(shardId) === reader && reader.openPoll === args)
-        this.#answered(reader, answer, isMarked);
+        this.#answered(reader, batch, marksChanges);
+    };
+    cluster.shards.poll(address, args, timeoutMs, (answer) => {
+      const batch = batchOf(answer);
+      if (batch === null || !tellsUsersDigest) return end(batch);
+      const texts = batch.texts.slice(0, -1);
+      if (texts.length === 0) return end({ ...batch, texts });
+      this.#afterUsers(Number(batch.texts.at(-1)), (isCurrent) =>
+        end(isCurrent ? { ...batch, texts } : null),
+      );
     });
+  }
+
+  /** Changes must not reach a client whose user was changed before them. A node that has other users than their shard may be behind. */
+  #afterUsers(digest: number, done: (isCurrent: boolean) => void): void {
+    const { cluster } = this.#options;
+    if (digest === cluster.keyspace?.editions?.usersDigest) done(true);
+    else if (!cluster.catchUp(done)) done(cluster.leading);
   }
 
   #isPatient({ startedMs }: Reader): boolean {
@@ -216,9 +233,8 @@ export class ChangePollers {
     return this.#options.cluster.keyspace?.shard?.remoteShards.get(shardId)?.nodes ?? [];
   }
 
-  #answered(reader: Reader, answer: ReplyValue | null, isMarked = false): void {
+  #answered(reader: Reader, batch: ChangeBatch | null, isMarked = false): void {
     const { clock, heard, incomplete, kind, missed, patienceMs } = this.#options;
-    const batch = batchOf(answer);
     reader.openPoll = null;
     if (batch !== null) {
       const hasGap = !batch.isComplete && reader.state !== "starting";

@@ -38,6 +38,8 @@ export interface MessageSource {
   isForeign(key: string): boolean;
   /** A client's data command is about to be handed on. Cheap. */
   beforeCommand(): void;
+  /** A command has just changed users, and the connections follow that later in this turn. No push is sent until then. */
+  readonly hasNewUsers?: (() => boolean) | undefined;
   /** The pushes of a command are about to be sent. Cheap. */
   beforeSending(): void;
   /** Called once a turn. */
@@ -59,7 +61,7 @@ export interface MessagingOptions {
 }
 
 export class Messaging {
-  readonly #outbox = new Outbox();
+  readonly #outbox = new Outbox(() => this.source.hasNewUsers?.() === true);
   readonly subscriptions = new Subscriptions(this.#outbox, (kind, name) =>
     this.source.subscribersChanged(kind, name),
   );

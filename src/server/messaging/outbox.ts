@@ -11,6 +11,12 @@ interface Posted {
 
 export class Outbox {
   #posted: Posted[] = [];
+  readonly #isHeld: () => boolean;
+
+  /** Nothing is sent while `isHeld`. */
+  constructor(isHeld: () => boolean = () => false) {
+    this.#isHeld = isHeld;
+  }
 
   /** Holds `message` for all that are in `to` when it is sent. */
   post(message: PushMessage, to: Iterable<MessageTarget>): void {
@@ -19,7 +25,7 @@ export class Outbox {
 
   /** Hands everything on; to be called between replies. */
   send(): void {
-    if (this.#posted.length === 0) return;
+    if (this.#posted.length === 0 || this.#isHeld()) return;
     const posted = this.#posted;
     this.#posted = [];
     for (const { message, to } of posted) for (const target of to) target.send(message);

@@ -1,0 +1,94 @@
+// A subscriber gets no message that is published after its user has lost the channel, whichever way the message takes.
+
+import { expect, test } from "bun:test";
+import { GatewayWorld } from "../gateways/gateway-world.ts";
+import { textOf } from "../world/virtual-client.ts";
+import { Talk } from "./talk.ts";
+
+const settings = { standalone: "yes", "election-timeout": "1000", "notify-keyspace-events": "KEA" };
+const allowed = "ACL SETUSER u on >p ~* &* +@all";
+const changes = ["ACL SETUSER u resetchannels", "ACL DELUSER u"];
+
+function subscriberOn(world, host, channel) {
+  const subscriber = new Talk(world.whole, host.name, "HELLO 3 AUTH u p");
+  subscriber.subscribe(channel);
+  return subscriber;
+}
+
+test.each(changes)("a message that follows %s in a transaction is not delivered", (change) => {
+  const world = new GatewayWorld({ settings }).form();
+  const [{ leader, machines }] = world.shards;
+  const hosts = [...machines, world.addGateway()];
+  const admin = world.talk(leader);
+  admin.ask(allowed);
+  const subscribers = hosts.map((host) => subscriberOn(world, host, "news"));
+  admin.ask("MULTI", change, "PUBLISH news secret", "EXEC");
+  world.whole.run(500);
+  expect(subscribers.map((each) => [each.takePushes(), each.ask("PING")])).toEqual(
+    hosts.map(() => [[], ["lost"]]),
+  );
+});
+
+test("a subscriber gets its own message from a transaction that changes users, before it leaves", () => {
+  const world = new GatewayWorld({ settings, isWatched: false }).form();
+  const { whole } = world;
+  const client = whole.connect(world.shards[0].leader.name);
+  client.send(["HELLO", "3"], () => undefined);
+  client.send(["SUBSCRIBE", "news"], null);
+  whole.run(100);
+  for (const line of ["MULTI", allowed, "PUBLISH news own", "EXEC"])
+    client.send(line.split(" "), () => undefined);
+  client.send(["UNSUBSCRIBE"], null);
+  whole.run(100);
+  expect(client.pushes.slice(1).map(textOf)).toEqual(["[message, news, own]", "[unsubscribe, news, 0]"]);
+});
+
+/** A follower of the first shard and a gateway each have a subscriber to a key of the second shard, and hear only that shard. */
+function cutOffSubscribers() {
+  const world = new GatewayWorld({ settings, shards: 2 }).form();
+  world.migrate("k", 1);
+  const [first, second] = world.shards;
+  const hosts = [first.machines.find((each) => each !== first.leader), world.addGateway()];
+  const admin = world.talk(second.leader);
+  admin.ask(allowed);
+  const subscribers = hosts.map((host) => subscriberOn(world, host, "__keyspace@0__:k"));
+  const heals = hosts.map((host) =>
+    world.cut(
+      host,
+      first.machines.filter((each) => each !== host),
+    ),
+  );
+  const pushesAfter = (ms) => (world.whole.run(ms), subscribers.map((each) => each.takePushes()));
+  return { admin, subscribers, pushesAfter, heal: () => heals.forEach((heal) => heal()) };
+}
+
+const notified = [["[message, __keyspace@0__:k, set]"], ["[message, __keyspace@0__:k, set]"]];
+
+test.each(changes)(
+  "after %s, a host that has not heard of it passes on nothing of another shard",
+  (change) => {
+    const { admin, heal, pushesAfter, subscribers } = cutOffSubscribers();
+    admin.ask("SET k before");
+    expect(pushesAfter(100)).toEqual(notified);
+    expect(admin.ask(change, "SET k after").join()).not.toContain("-");
+    expect(pushesAfter(1000)).toEqual([[], []]);
+    heal();
+    expect(pushesAfter(4000)).toEqual([[], []]);
+    expect(subscribers.flatMap((each) => each.ask("PING"))).toEqual(["lost", "lost"]);
+  },
+);
+
+test("after a change of another user, the notifications only wait for the catch-up", () => {
+  const { admin, heal, pushesAfter } = cutOffSubscribers();
+  expect(admin.ask("ACL SETUSER other", "SET k v")).toEqual(["OK", "OK"]);
+  expect(pushesAfter(300)).toEqual([[], []]);
+  heal();
+  expect(pushesAfter(2500)).toEqual(notified);
+});
+
+test("a gateway that cannot catch up disconnects the subscribers whose messages it drops", () => {
+  const { admin, pushesAfter, subscribers } = cutOffSubscribers();
+  expect(admin.ask("ACL SETUSER other", "SET k v")).toEqual(["OK", "OK"]);
+  expect(pushesAfter(3500)).toEqual([[], []]);
+  expect(subscribers[1].ask("PING")).toEqual(["lost"]);
+});

@@ -1,5 +1,5 @@
 // A subscriber of all keyspace notifications gets those of the specification: each once, in order for each key, all of the writes
-// between its SUBSCRIBE and its UNSUBSCRIBE, and none of earlier writes.
+// between its SUBSCRIBE and its UNSUBSCRIBE, and none of earlier writes, or of writes after the deletion of its user.
 
 import type { Causes } from "./deviations.ts";
 import { isForeignKey } from "./features.ts";
@@ -12,6 +12,7 @@ import {
   type Operation,
   precedes,
 } from "./operation.ts";
+import { type Revocation, revokedMsOf } from "./revocations.ts";
 
 export interface Notified {
   readonly channel: string;
@@ -28,6 +29,7 @@ export interface NotifyingRun {
   /** In the order of the specification. */
   readonly notified: readonly Notified[];
   readonly causes: Causes;
+  readonly revocations: readonly Revocation[];
   readonly endMs: number;
 }
 
@@ -55,6 +57,8 @@ function checkSubscription(
     run.causes.explain("message", change, [change.sentMs, change.answeredMs]);
   const isOlder = ({ write }: Notified): boolean =>
     write !== null && precedes(write, from) && !isExcused(from);
+  const revokedMs = revokedMsOf(connection, run.revocations);
+  const isForbidden = ({ write }: Notified): boolean => write !== null && write.sentMs > revokedMs;
   const isBeforeEnd = ({ write }: Notified): boolean =>
     to === null
       ? endedMs >= run.endMs
@@ -63,7 +67,7 @@ function checkSubscription(
   const received = Map.groupBy(notifications, ({ channel }) => channel);
   for (const channel of new Set([...expected.keys(), ...received.keys()])) {
     if (isForeignKey(channel.slice(channel.indexOf(":") + 1))) continue;
-    const all = expected.get(channel)?.filter((each) => !isOlder(each)) ?? [];
+    const all = expected.get(channel)?.filter((each) => !isOlder(each) && !isForbidden(each)) ?? [];
     const due = all.filter(
       (each) =>
         each.causedMs > from.answeredMs &&

@@ -256,13 +256,14 @@ function* transferLeadership(context: FaultContext): Steps {
   end();
 }
 
-/** All links of a gateway stall in one direction or in both, and then deliver what was sent. */
+/** The links of a gateway to all shards, or to one, stall in one direction or in both, and then deliver what was sent. */
 function* stall(context: FaultContext): Steps {
   const { random, world } = context;
   const gateway = pick(random, world.gateways);
-  const { machines, network } = world.whole;
+  const { network } = world.whole;
+  const { machines } = hasShards(context) && chance(random, 60) ? pick(random, world.shards) : world.whole;
   const ways = pick(random, [["in"], ["out"], ["in", "out"]]);
-  recordFault(context, "gateway-stalled", [gateway], `(${ways})`);
+  recordFault(context, "gateway-stalled", [gateway], `(${ways}; ${machines.map(({ name }) => name)})`);
   const end = beginCause(context, "server", [gateway]);
   const heals = machines.flatMap(({ name }) =>
     ways.map((way) => (way === "in" ? network.cut(name, gateway.name) : network.cut(gateway.name, name))),

@@ -23,6 +23,12 @@ export interface RevokingRun {
   readonly endMs: number;
 }
 
+/** When the first deletion after the connection's login was acknowledged; Infinity without one. */
+export function revokedMsOf({ operations: [login] }: Connection, revocations: readonly Revocation[]): number {
+  if (login?.reply?.kind !== "simple") return Infinity;
+  return revocations.find(({ sentMs }) => login.answeredMs < sentMs)?.answeredMs ?? Infinity;
+}
+
 /** Throws at the first thing that a deleted user has got. */
 export function checkRevocations(connection: Connection, run: RevokingRun): void {
   const { endedMs, name, operations, target } = connection;
@@ -33,8 +39,8 @@ export function checkRevocations(connection: Connection, run: RevokingRun): void
     answeredMs < login.sentMs && login.answeredMs < restoredMs;
   if (target.startsWith("g") && run.revocations.some(isStale))
     throw new Error(`a deleted user has logged in: ${describeOperation(login)}`);
-  const revokedMs = run.revocations.find(({ sentMs }) => login.answeredMs < sentMs)?.answeredMs;
-  if (revokedMs === undefined) return;
+  const revokedMs = revokedMsOf(connection, run.revocations);
+  if (revokedMs === Infinity) return;
   const isLate = ({ sentMs }: Operation): boolean => sentMs > revokedMs;
   const isServed = (operation: Operation): boolean => {
     const { calls, kind } = operation;

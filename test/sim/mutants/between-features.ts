@@ -79,6 +79,18 @@ export const betweenFeatures: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "other-shard-passes-revocation",
+    summary: "a gateway that does not hear its home passes another shard's messages to a deleted user",
+    histories: "gateways",
+    edits: [
+      {
+        file: "gateway/held-pushes.ts",
+        find: "this.#held.length === 0 && !this.#options.usersDiffer()",
+        replace: "this.#held.length === 0",
+      },
+    ],
+  },
   mutant("stopped-script-stays", "an operation that a limit stops keeps its earlier writes", {
     file: "engine/slots/attempt-runner.ts",
     find: "if (isKept || keyspace.savepoint === null) this.keep();",

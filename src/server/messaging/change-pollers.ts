@@ -15,7 +15,7 @@ export interface ChangePollersOptions {
   readonly kind: ChangeKind;
   readonly clock: Clock;
   readonly config: Config;
-  readonly cluster: Pick<ClusterPort, "catchUp" | "keyspace" | "leading" | "nodeId" | "shards">;
+  readonly cluster: Pick<ClusterPort, "catchUp" | "hasShards" | "keyspace" | "leading" | "nodeId" | "shards">;
   readonly followerMode: () => FollowerMode;
   readonly isWanted: () => boolean;
   /** This node has a leader, and what it applies is new. */
@@ -26,7 +26,7 @@ export interface ChangePollersOptions {
   readonly heard: (texts: readonly string[]) => void;
   /** Changes may have been missed, or will be. */
   readonly missed: () => void;
-  /** That shard has dropped changes that this node had not read, or has answered only after `afterStart` had given up on it. */
+  /** That shard has dropped changes that this node had not read, or may have had some before its first answer, for which no client has waited. */
   readonly incomplete?: (shardId: string, isFirst: boolean) => void;
   /** `hearsAll` has become true. */
   readonly began: () => void;
@@ -34,6 +34,8 @@ export interface ChangePollersOptions {
 
 interface Reader {
   readonly shardId: string;
+  /** This node has learned of the shard when its clients were listening already, so they have not waited for the first answer. */
+  readonly isLate: boolean;
   state: "starting" | "hearing" | "failing";
   cursor: ChangeCursor;
   /** Of the node that has answered last. */
@@ -62,8 +64,8 @@ export class ChangePollers {
   readonly #catchingUp: (() => void)[] = [];
   /** The slot table's revision at the last poll; null if no client wanted changes then. */
   #tableRevision: number | null = null;
-  /** At the last poll clients wanted changes, but this node may not have known all shards, as before the replay of its log. */
-  #wasWantedEarly = false;
+  /** At the last poll clients wanted the changes of all shards, or this node did not know yet whether they would. */
+  #wasWanted = false;
   #isStopped = false;
 
   constructor(options: ChangePollersOptions) {
@@ -73,9 +75,8 @@ export class ChangePollers {
   /** Starts and ends readers as clients and shards come and go. Cheap. */
   poll(): void {
     const { cluster, followerMode, isCurrent, isWanted, missed } = this.#options;
-    // Those clients have not waited for a shard that this node learns of only now.
-    const firstState = this.#wasWantedEarly ? "failing" : "starting";
-    this.#wasWantedEarly = isWanted() && !isCurrent();
+    const isLate = this.#wasWanted;
+    this.#wasWanted = isWanted() && (followerMode() === "standalone" || !cluster.hasShards || !isCurrent());
     const own = isWanted() && !this.#isStopped && cluster.shards !== null ? cluster.keyspace!.shard : null;
     const revision = own?.table.revision ?? null;
     // A key of this shard may have migrated to a shard whose changes are not being received.
@@ -89,8 +90,7 @@ export class ChangePollers {
       cluster.shards?.closeConnections();
       missed();
     }
-    for (const id of shard?.remoteShards.keys() ?? [])
-      if (!this.#readers.has(id)) this.#start(id, firstState);
+    for (const id of shard?.remoteShards.keys() ?? []) if (!this.#readers.has(id)) this.#start(id, isLate);
     this.#update();
   }
 
@@ -167,10 +167,11 @@ export class ChangePollers {
     this.#readers.clear();
   }
 
-  #start(shardId: string, state: Reader["state"]): void {
+  #start(shardId: string, isLate: boolean): void {
     const reader: Reader = {
       shardId,
-      state,
+      isLate,
+      state: "starting",
       cursor: firstCursor,
       address: "",
       failureCount: 0,
@@ -240,7 +241,8 @@ export class ChangePollers {
       const hasGap = !batch.isComplete && reader.state !== "starting";
       if (hasGap) missed();
       const isFirst = reader.cursor.bufferId === "";
-      if (isFirst ? reader.state === "failing" : !batch.isComplete) incomplete?.(reader.shardId, isFirst);
+      const hasMissedFirst = reader.state === "failing" || (reader.isLate && batch.cursor.revision > 0);
+      if (isFirst ? hasMissedFirst : !batch.isComplete) incomplete?.(reader.shardId, isFirst);
       Object.assign(reader, { state: "hearing", cursor: batch.cursor, failureCount: 0 });
       const texts = kind === "keys" && !isMarked ? markedKeysOfPlain(batch.texts, !hasGap) : batch.texts;
       if (texts.length > 0) heard(texts);

@@ -308,6 +308,8 @@ export const ruleLevels = {
   locksMessagesById: 20,
   /** A node that polls another shard's changes learns whether that shard has the same users. */
   tellsUsersDigest: 20,
+  /** A gateway hears among the messages where a user has lost channels. */
+  pushesRestrictions: 20,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

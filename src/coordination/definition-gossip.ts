@@ -94,6 +94,12 @@ export class DefinitionGossip {
     return editions.after(sync?.revision ?? 0).some(({ kind }) => isSearchKind(kind));
   }
 
+  /** Whether the changes up to that `DefinitionVersions.revision` have yet to reach a shard that can take them. */
+  lacksChanges(id: ShardId, revision: number): boolean {
+    const sync = this.#syncs.get(id);
+    return sync?.isOlder !== true && (sync?.revision ?? 0) < revision;
+  }
+
   /** How many shards are behind; null on a node that does not send definitions. */
   get outdatedCount(): number | null {
     const { member } = this.#options;

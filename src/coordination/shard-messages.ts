@@ -9,11 +9,13 @@ import { levelOfAllShards } from "../shard-state/remote-levels.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import type { Request } from "../engine/requests/request.ts";
 import { ConnectionPool } from "../calls/connection-pool.ts";
+import type { DefinitionGossip } from "./definition-gossip.ts";
 import type { CoordinationOptions } from "./member.ts";
 
 export interface ShardMessagesOptions extends CoordinationOptions<"clock" | "config", "raft" | "replica"> {
   /** Offers all commands that are held again. */
   readonly offerHeld: () => void;
+  readonly definitions: Pick<DefinitionGossip, "lacksChanges">;
 }
 
 interface Position {
@@ -26,6 +28,8 @@ interface Message extends Position {
   readonly text: string;
   readonly targets: readonly ShardId[];
   readonly isNumbered: boolean;
+  /** If users were changed just before it: the `DefinitionVersions.revision` then. Otherwise 0. */
+  readonly usersRevision: number;
 }
 
 /** What a leader has yet to send to one shard. */
@@ -46,6 +50,7 @@ const entryLimits = { count: 1000, bytes: 1024 * 1024 } as const;
 const outboxLimits = { count: 500_000, bytes: 64 * 1024 * 1024 } as const;
 /** What every replica keeps for the next leader. */
 const recentLimits = { count: 10_000, bytes: 4 * 1024 * 1024 } as const;
+const usersPollMs = 5;
 
 export class ShardMessages {
   readonly #options: ShardMessagesOptions;
@@ -56,6 +61,8 @@ export class ShardMessages {
   #term = 0;
   #last: Position = { index: 0, ordinal: 0 };
   #isHolding = false;
+  /** `DefinitionVersions.usersDigest` at the last `tick`. */
+  #usersDigest = 0;
 
   constructor(options: ShardMessagesOptions) {
     this.#options = options;
@@ -68,6 +75,7 @@ export class ShardMessages {
 
   /** To be called after entries have been applied, and periodically. */
   tick(): void {
+    this.#usersDigest = this.#options.member.replica.stateMachine.keyspace.editions?.usersDigest ?? 0;
     this.#followLeadership();
     if (!this.#isHolding) return;
     this.#isHolding = false;
@@ -81,12 +89,14 @@ export class ShardMessages {
     this.#followLeadership();
     this.#last = { index, ordinal: index === this.#last.index ? this.#last.ordinal + 1 : 1 };
     const isNumbered = rulesAt(levelOfAllShards(keyspace)).numbersMessages;
+    const { editions } = keyspace;
     const message = {
       ...this.#last,
       channel,
       text,
       targets: [...keyspace.shard.remoteShards.keys()],
       isNumbered,
+      usersRevision: editions === null || editions.usersDigest === this.#usersDigest ? 0 : editions.revision,
     };
     if (isNumbered) this.#recent.push(message);
     if (this.#term !== 0) this.#post(message, this.#recent.dropped);
@@ -151,13 +161,20 @@ export class ShardMessages {
   }
 
   #send(id: ShardId): void {
-    const { calls, clock, member } = this.#options;
+    const { calls, clock, config, definitions, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
     const outbox = this.#outboxes.get(id);
     const nodes = shard?.remoteShards.get(id)?.nodes;
     if (outbox === undefined || outbox.messages.all.length === 0 || shard === null || nodes === undefined)
       return void this.#outboxes.delete(id);
     const sent = outbox.messages.oldest(entryLimits);
+    // The other shard may have yet to run its part of the transaction that has changed users and then published.
+    const isEarly = sent.some(({ usersRevision }) => definitions.lacksChanges(id, usersRevision));
+    if (
+      isEarly &&
+      clock.monotonicMs() - (outbox.calledMs ??= clock.monotonicMs()) < config.get("election-timeout")
+    )
+      return void clock.after(usersPollMs, () => this.#send(id));
     const { isNumbered } = sent[0]!;
     const { index, ordinal } = outbox.messages.dropped.get(id) ??
       outbox.droppedBefore ?? { index: 0, ordinal: 0 };

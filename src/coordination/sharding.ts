@@ -144,7 +144,7 @@ export class Sharding {
     this.#abandoned = new AbandonedMigrations(shared);
     this.lostShards = new LostShardWatch(shared);
     this.#gossip = new ShardGossiper(shared);
-    this.#messages = new ShardMessages({ ...shared, offerHeld });
+    this.#messages = new ShardMessages({ ...shared, offerHeld, definitions: this.definitions });
     this.#subscribers = new SubscriberGossip({ ...shared, offerHeld });
     this.#siblings = new SiblingShards({ ...shared, siblings: options.siblings ?? null });
   }

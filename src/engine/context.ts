@@ -3,6 +3,7 @@
 // and the node implement. One context is reused for all commands: a handler keeps no reference to it.
 
 import type { GivenArguments } from "../base/argument-views.ts";
+import type { ExecutionEvents } from "./execution-events.ts";
 import type { ClientPort } from "./ports/client-port.ts";
 import type { ServerPort } from "./ports/server-port.ts";
 import type { AttemptRunner } from "./slots/attempt-runner.ts";
@@ -125,8 +126,7 @@ export interface DataContext {
    * from another shard, and goes to no further one.
    */
   publish(channel: string, message: string, isSharded: boolean, isRelayed?: boolean): number;
-  /** `keyspace.settings` have changed: this node goes by them from now on. */
-  settingsChanged(): void;
+  readonly events: Pick<ExecutionEvents, "restricted" | "settingsChanged">;
   /** To the diagnostic log of the node that answers the command, and of no other. */
   log(level: LogLevel, text: string): void;
   // No configuration: nodes may be configured differently, and must not do different things with the same entry.

@@ -33,6 +33,8 @@ export interface ExecutionEvents {
   readonly waiting: WaitingAnswers;
   /** A message was published; returns how many subscribers of this node got it. */
   published(channel: string, message: string, isSharded: boolean, isRelayed: boolean): number;
+  /** Later messages must not reach the user's subscribers that have lost a channel. `permissions` is a `User.permissionsText`, or "" for none. */
+  restricted(userId: string, permissions: string): void;
   /** The cluster was told something else of its options: all that it was told, by name. */
   settingsChanged(settings: ReadonlyMap<string, string>): void;
   /** A script has something to say in the diagnostic log. */
@@ -61,6 +63,7 @@ export const noEvents: ExecutionEvents = {
     wallMs: () => 0,
   },
   published: () => 0,
+  restricted: () => undefined,
   settingsChanged: () => undefined,
   logged: () => undefined,
   progressed: () => undefined,

@@ -70,7 +70,7 @@ export class Execution implements DataContext {
   dbIndex = 0;
   nowMs = 0;
   caller: Caller = nobody;
-  readonly #events: ExecutionEvents;
+  readonly events: ExecutionEvents;
   readonly #memory: MemoryGuard;
   readonly #level19Room: Level19Room;
   readonly #running: RunningCommand = new RunningCommand(this);
@@ -120,7 +120,7 @@ export class Execution implements DataContext {
   constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.keyspace = keyspace;
     this.commands = commands;
-    this.#events = events;
+    this.events = events;
     this.effects = new EffectRecorder(keyspace, commands);
     this.#memory = new MemoryGuard(keyspace);
     this.attempts = new AttemptRunner(this, events.memoryBudget);
@@ -297,11 +297,11 @@ export class Execution implements DataContext {
   }
 
   monotonicMs(): number {
-    return this.#events.monotonicMs?.() ?? 0;
+    return this.events.monotonicMs?.() ?? 0;
   }
 
   get queryDefaults(): QueryDefaults {
-    return this.#events.queryDefaults?.() ?? builtInQueryDefaults;
+    return this.events.queryDefaults?.() ?? builtInQueryDefaults;
   }
 
   get continuation(): Continuation | null {
@@ -309,7 +309,7 @@ export class Execution implements DataContext {
   }
 
   get stoppedScripts(): ScriptStops {
-    return this.#events.stoppedScripts;
+    return this.events.stoppedScripts;
   }
 
   get isTracked(): boolean {
@@ -337,7 +337,7 @@ export class Execution implements DataContext {
     this.keyspace.tier?.makeRoom();
     this.#select(dbIndex, reply);
     this.keyspace.observer?.commandBegins(command, null);
-    this.#events.progressed();
+    this.events.progressed();
     this.innerCalls.began(command, args, dbIndex, outerIsScript);
     this.#readsReport?.recordKeysOf(this.keyspace, { command, args: stringsOf(args), dbIndex });
     this.#depth++;
@@ -423,22 +423,18 @@ export class Execution implements DataContext {
     }
     const staysHere = isRelayed || this.#isSeparate;
     if (shard === null || isSharded || staysHere || !rulesAt(level).numbersMessages)
-      return this.#events.published(channel, message, isSharded, staysHere);
+      return this.events.published(channel, message, isSharded, staysHere);
     if (this.#isHeard) reportMessage(this.#call!, shard.id, this.#index);
-    const count = this.#events.published(channel, message, false, false);
+    const count = this.events.published(channel, message, false, false);
     if (rulesAt(levelOfAllShards(this.keyspace)).numbersMessages) shard.recordPublished(this.#index);
     return count;
-  }
-
-  settingsChanged(): void {
-    this.#events.settingsChanged(this.keyspace.settings);
   }
 
   log(level: LogLevel, text: string): void {
     if (!this.#isHeard || this.reply === noReply) return;
     // A script that is run again would write its lines twice. Those of one that a limit stops may show why.
-    if (this.attempts.isForKeys) this.keyspace.whenFinal(() => this.#events.logged(level, text));
-    else this.#events.logged(level, text);
+    if (this.attempts.isForKeys) this.keyspace.whenFinal(() => this.events.logged(level, text));
+    else this.events.logged(level, text);
   }
 
   end(waiterId: number, write: ((reply: Reply) => void) | null): boolean {
@@ -467,7 +463,7 @@ export class Execution implements DataContext {
   }
 
   #endReport(): void {
-    this.#events.running?.ended();
+    this.events.running?.ended();
     this.#readsReport?.endReads(this.keyspace);
     this.#readsReport = null;
     this.#reported = this.#call = this.#continuation = null;
@@ -571,12 +567,12 @@ export class Execution implements DataContext {
     this.#budgets.next();
     this.#isScript = command.group === "scripting";
     this.#isOfScript = false;
-    this.innerCalls = hasHeardCalls && call.standsForRead !== true ? this.#events.innerCalls() : unheardCalls;
+    this.innerCalls = hasHeardCalls && call.standsForRead !== true ? this.events.innerCalls() : unheardCalls;
     this.#reported = hasHeardCalls ? call : null;
     this.#readsReport = report?.wantsReads === true ? report : null;
     this.#waiterId = 0;
     this.caller = caller;
-    this.#events.running?.began(command.name, this.user);
+    this.events.running?.began(command.name, this.user);
     this.#someDatabaseIsFull = caller.noMemory;
     this.#isFollowing = command.bringsData === true;
     this.#select(dbIndex, reply);

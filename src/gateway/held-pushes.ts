@@ -3,13 +3,14 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Config } from "../config/config.ts";
-import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 
-export interface HeldPushesOptions extends Pick<ClusterPort, "catchUp"> {
+export interface HeldPushesOptions {
   readonly clock: Clock;
   readonly config: Config;
   /** Whether the shard has other versions of the users than the gateway is known to have. */
   readonly usersDiffer: () => boolean;
+  /** Calls `done` later, with whether the gateway has the changes of users that were decided before. */
+  readonly catchUp: (done: (hasCaughtUp: boolean) => void) => void;
   /** Pushes have been dropped. */
   readonly dropped: () => void;
 }
@@ -63,7 +64,8 @@ export class HeldPushes {
     const isLate = clock.monotonicMs() - oldest.heldMs >= waitMs;
     if (isLate || this.#heldBytes - newest.sizeBytes > heldBytesMax) return this.drop();
     if (this.#isCatchingUp) return;
-    this.#isCatchingUp = catchUp((hasCaughtUp) => {
+    this.#isCatchingUp = true;
+    catchUp((hasCaughtUp) => {
       this.#isCatchingUp = false;
       if (hasCaughtUp) this.#deliverUpTo(newest);
       this.update();

@@ -14,7 +14,7 @@ import type { ShardWatch } from "./shard-watch.ts";
 
 export interface ShardStreamOptions extends Omit<HeldPushesOptions, "dropped"> {
   readonly requests: LinkCalls;
-  readonly messaging: Pick<Messaging, "monitors" | "send" | "subscriptions" | "tracking">;
+  readonly messaging: Pick<Messaging, "monitors" | "restrict" | "send" | "subscriptions" | "tracking">;
   /** Disconnects the clients with a subscription that `isAffected` names. */
   readonly disconnect: (isAffected: (kind: SubscriptionKind, name: string) => boolean) => void;
   /** The node behind `link` has applied the entry at `index`. */
@@ -161,8 +161,10 @@ export class ShardStream {
     if (link === this.watch.link) advanced(link, index);
     if (texts.length === 2) return messaging.send();
     this.pushes.pass(texts, () => {
-      for (let at = 2; at + 2 < texts.length; at += 3)
-        messaging.subscriptions.publish(texts[at + 1]!, texts[at + 2]!, texts[at] === "1");
+      for (let at = 2; at + 2 < texts.length; at += 3) {
+        if (texts[at] === "2") messaging.restrict(texts[at + 1]!, texts[at + 2]!, this.#concerns);
+        else messaging.subscriptions.publish(texts[at + 1]!, texts[at + 2]!, texts[at] === "1");
+      }
       messaging.send();
     });
   }

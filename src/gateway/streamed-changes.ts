@@ -1,6 +1,7 @@
 // The source of a gateway's messages and changes of keys: one stream from each shard.
 
 import type { SubscriptionKind } from "../engine/ports/client-port.ts";
+import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import { subscriptionKinds } from "../keyspace/subscriber-counts.ts";
 import { disconnectSubscribers } from "../server/messaging/message-gaps.ts";
 import type {
@@ -17,9 +18,10 @@ import type { ShardWatch } from "./shard-watch.ts";
 
 export interface StreamedChangesOptions extends Pick<
   ShardStreamOptions,
-  "advanced" | "catchUp" | "clock" | "config" | "counted"
+  "advanced" | "clock" | "config" | "counted"
 > {
   readonly links: () => ClusterLinks;
+  readonly afterPrepared: ClusterPort["afterPrepared"];
   readonly clients: MessagingClients;
 }
 
@@ -72,10 +74,20 @@ export class StreamedChanges implements MessageSource {
 
   #followUsers(digest: number | undefined): void {
     if (digest === this.#usersDigest || this.#isCatchingUp) return;
-    this.#isCatchingUp = this.#options.catchUp((hasCaughtUp) => {
+    this.#isCatchingUp = true;
+    this.#catchUp((hasCaughtUp) => {
       this.#isCatchingUp = false;
       if (hasCaughtUp) this.#usersDigest = digest;
     });
+  }
+
+  /** Unlike `ClusterPort.catchUp`, it waits for the answer of a distant home too. */
+  #catchUp(done: (hasCaughtUp: boolean) => void): void {
+    const { confirm, homeLink, requests } = this.#options.links();
+    const waitMs = this.#options.config.get("election-timeout");
+    requests.askLeader({ link: homeLink, args: ["sync"], waitMs, confirm }, ({ kind }) =>
+      done(kind === "done"),
+    );
   }
 
   afterGap(done: () => void): boolean {
@@ -102,12 +114,13 @@ export class StreamedChanges implements MessageSource {
   }
 
   #newStream(watch: ShardWatch, kinds: FollowedKinds): ShardStream {
-    const { advanced, catchUp, clients, clock, config, links } = this.#options;
+    const { advanced, afterPrepared, clients, clock, config, links } = this.#options;
     // Keys may migrate to the new shard before its changes are received.
     this.#messaging.tracking.changesMissed();
     return new ShardStream(watch, kinds, {
       advanced,
-      catchUp,
+      // The home may have yet to run its part of the transaction that has changed the users.
+      catchUp: (done) => afterPrepared(() => this.#catchUp(done)) || this.#catchUp(done),
       usersDiffer: () => {
         const digest = watch.state?.usersDigest;
         const areBothTold = digest !== undefined && links().home?.state?.usersDigest !== undefined;

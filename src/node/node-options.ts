@@ -58,7 +58,7 @@ export interface OptionSource {
 
 export interface NodeEvents extends Pick<
   MemberEvents,
-  "repliesWritten" | "published" | "innerCalls" | "usersChanged"
+  "repliesWritten" | "published" | "restricted" | "innerCalls" | "usersChanged"
 > {
   /** What `disposition` says may have changed: commands that waited may try again. */
   changed(): void;

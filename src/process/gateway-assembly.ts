@@ -111,7 +111,7 @@ export class GatewayAssembly {
           config,
           clients,
           links: () => this.gateway.links,
-          catchUp: (done) => this.gateway.catchUp(done),
+          afterPrepared: (done) => this.gateway.afterPrepared(done),
           advanced: (link, index) => this.gateway.proxy.advance(link, index),
           counted: (texts) => {
             addInnerCounts(this.server.statistics, commands, texts);

@@ -96,6 +96,7 @@ export class NodeAssembly {
         },
         published: (channel, message, isSharded) =>
           this.#changes.publish(channel, message, isSharded ? "shard" : "channel"),
+        restricted: (userId, permissions) => this.#changes.restrict(userId, permissions),
         innerCalls: () => this.server.innerCalls,
         usersChanged: (definitions, isNew) => {
           this.server.access.follow(definitions, isNew);
@@ -164,7 +165,6 @@ export class NodeAssembly {
         this.#memberChanged();
       },
       announce: () => this.#member?.raft.announceCommit(),
-      hasNewUsers: () => this.#member?.users.areBehind === true,
       appliesPastEntries: () => this.#appliesPastEntries,
       published: (channel, message, kind) => this.#gateways.published(channel, message, kind),
       eventsMissed: () => this.#gateways.eventsMissed(),

@@ -9,7 +9,7 @@ import { rulesAt } from "../base/level-rules.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { sharedDefinitionsLevel } from "../base/version.ts";
 import { hasDatabaseRule } from "../engine/permissions/user.ts";
-import { dropWaitersOf, usersOf } from "../engine/permissions/users.ts";
+import { changeUser } from "../engine/permissions/users.ts";
 import { definitionLevels, isSearchKind } from "../keyspace/definitions.ts";
 import {
   type DefinitionVersion,
@@ -79,11 +79,8 @@ export const defineCommand = dataCommand({
         if (kind === "feed" && text === null && editions.isNewer(kind, name, definition))
           context.feedWriter.markDropped(name);
         const feedBefore = keyspace.feeds.get(name);
-        const creationOf = (): string | undefined =>
-          kind === "user" ? usersOf(keyspace.definitions, context.commands).get(name)?.creation : undefined;
-        const creationBefore = creationOf();
-        hear(keyspace, editions, definition);
-        if (creationBefore !== undefined && creationOf() !== creationBefore) dropWaitersOf(context, name);
+        if (kind === "user") changeUser(context, name, () => hear(keyspace, editions, definition));
+        else hear(keyspace, editions, definition);
         if (kind === "feed") context.feedWriter.markJoined(name, feedBefore);
       }
       if (keyspace.definitions.revision("library") !== revision) addAllLibraries(context);

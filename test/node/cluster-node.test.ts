@@ -220,6 +220,7 @@ function emptyNode(expectedNodes = 0): { node: ClusterNode; disk: MemoryDisk; fa
       changed: () => undefined,
       repliesWritten: () => undefined,
       published: () => 0,
+      restricted: () => undefined,
       innerCalls: () => unheardCalls,
       usersChanged: () => undefined,
       left: () => undefined,

@@ -102,6 +102,7 @@ function eventsWith(reply) {
       wallMs: () => 0,
     },
     published: () => 0,
+    restricted: ignored,
     settingsChanged: ignored,
     logged: ignored,
     progressed: ignored,

@@ -19,7 +19,7 @@ import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import { aclAdminFacts } from "./facts.ts";
 import { passwordHash } from "../../engine/permissions/password.ts";
 import { databaseRuleIn, defaultUserName, userNameProblem } from "../../engine/permissions/user.ts";
-import { dropWaitersOf, usersOf } from "../../engine/permissions/users.ts";
+import { changeUser, usersOf } from "../../engine/permissions/users.ts";
 
 const changeFacts = {
   ...aclAdminFacts,
@@ -62,7 +62,7 @@ const setUser = dataCommand({
     if (!keyspace.rules.marksUserCreation) user.creation = "";
     else if (name !== defaultUserName && definitions.get("user", name) === undefined)
       user.creation = creationOf(context, name);
-    definitions.set("user", name, user.keptText);
+    changeUser(context, name, () => definitions.set("user", name, user.keptText));
     reply.ok();
   },
 });
@@ -121,11 +121,8 @@ const delUser = dataCommand({
     const names = args.slice(2);
     if (names.includes(defaultUserName)) return reply.error(errors.defaultUserStays);
     let deleted = 0;
-    for (const name of names) {
-      if (!keyspace.definitions.delete("user", name)) continue;
-      dropWaitersOf(context, name);
-      deleted++;
-    }
+    for (const name of names)
+      changeUser(context, name, () => (deleted += Number(keyspace.definitions.delete("user", name))));
     reply.integer(deleted);
   },
 });

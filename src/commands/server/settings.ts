@@ -47,7 +47,7 @@ export const settingsCommand = dataCommand({
     for (let at = 2; isSet && at < args.length; at += 2)
       if (!isInherited || !settings.has(args[at]!)) settings.set(args[at]!, args[at + 1]!);
     if (!isSet) for (const name of args.slice(2)) settings.delete(name);
-    context.settingsChanged();
+    context.events.settingsChanged(context.keyspace.settings);
     reply.ok();
   },
 });

@@ -6,7 +6,7 @@ import type { Definitions } from "../../keyspace/definitions.ts";
 import type { DataContext } from "../context.ts";
 import type { CommandTable } from "../table.ts";
 import { defaultUserName, isBuiltIn, User } from "./user.ts";
-import { findUser, userNameOf } from "./user-id.ts";
+import { findUser, userIdOf, userNameOf } from "./user-id.ts";
 
 /** A command that is checked before it runs has no caller yet. */
 export type PermissionContext = Pick<DataContext, "commands" | "keyspace"> &
@@ -80,8 +80,21 @@ export function usersOf(definitions: Definitions, table: CommandTable): Users {
   return users;
 }
 
+/** Runs `change`, which sets or deletes the definition of that user, and takes from the user's clients what they may no longer have. */
+export function changeUser(context: DataContext, name: string, change: () => void): void {
+  const users = usersOf(context.keyspace.definitions, context.commands);
+  const before = users.get(name);
+  change();
+  const after = users.get(name);
+  if (before === undefined || after === before) return;
+  const kept = after?.creation === before.creation ? after : null;
+  if (kept === null) dropWaitersOf(context, name);
+  else if (kept.selectors.some((selector) => selector.allowsChannel("*", true))) return;
+  context.keyspace.whenFinal(() => context.events.restricted(userIdOf(before), kept?.permissionsText ?? ""));
+}
+
 /** Drops the blocked commands of a user that is deleted. Their node or gateway may not know of the deletion yet. */
-export function dropWaitersOf(context: DataContext, name: string): void {
+function dropWaitersOf(context: DataContext, name: string): void {
   const { keyspace } = context;
   if (!keyspace.rules.dropsWaitersOfDeletedUsers) return;
   keyspace.whenFinal(() => {

@@ -129,6 +129,7 @@ export class GatewaySession implements TargetSession {
     this.changes = new PushedChanges({
       ...environment,
       subscriptions: this.#subscriptions,
+      takesRestrictions: (userId) => this.sender.rules.pushesRestrictions && this.users.user(userId) !== null,
       innerCalls: server.innerCalls,
       queuedBytes: () => this.sender.queuedBytesOf(pushesId),
     });

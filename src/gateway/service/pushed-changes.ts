@@ -14,6 +14,8 @@ export interface PushedChangesOptions {
   readonly backlog: MessageBacklog;
   readonly keys: Pick<ChangeBuffer, "read">;
   readonly subscriptions: GatewaySubscriptions;
+  /** Whether the gateway is to hear where the user with that id has lost channels. */
+  readonly takesRestrictions: (userId: string) => boolean;
   readonly innerCalls: Pick<InnerCallLog, "collect">;
   /** Bytes that wait to be sent on the link. */
   readonly queuedBytes: () => number;
@@ -78,7 +80,7 @@ export class PushedChanges {
 
   /** Returns the texts of one push, and advances the position behind it. */
   #take(position: Position, appliedIndex: LogIndex): string[] {
-    const { backlog, subscriptions } = this.#options;
+    const { backlog, subscriptions, takesRestrictions } = this.#options;
     const texts: string[] = [];
     let sizeBytes = 0;
     for (const { channel, index, kind, text } of backlog.after(position.index)) {
@@ -86,8 +88,10 @@ export class PushedChanges {
       if (sizeBytes >= pushBytes && index > position.index) return texts;
       position.index = index;
       if (kind === "channel" && position.kinds === "local") continue;
-      if (!subscriptions.matches(channel, kind === "shard")) continue;
-      texts.push(kind === "shard" ? "1" : "0", channel, text);
+      const isRestriction = kind === "restriction";
+      if (!(isRestriction ? takesRestrictions(channel) : subscriptions.matches(channel, kind === "shard")))
+        continue;
+      texts.push(isRestriction ? "2" : kind === "shard" ? "1" : "0", channel, text);
       sizeBytes += channel.length + text.length;
     }
     position.index = appliedIndex;

@@ -263,6 +263,7 @@ export class ClusterMember {
         if (!isSharded && !isRelayed) this.sharding.published(channel, message);
         return events.published(channel, message, isSharded, isRelayed);
       },
+      restricted: events.restricted,
       innerCalls: events.innerCalls,
       settingsChanged: (told) => settings.follow(told),
       logged: (level, text) => logger[level](text),

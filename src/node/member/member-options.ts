@@ -54,6 +54,7 @@ export interface MemberEvents {
   repliesWritten(): void;
   /** A message was published; returns how many clients of this node got it. */
   readonly published: ExecutionEvents["published"];
+  readonly restricted: ExecutionEvents["restricted"];
   readonly innerCalls: ExecutionEvents["innerCalls"];
   /** The users are those among `definitions` from now on. */
   /** `isNew`: the node was serving before the change. */

@@ -20,15 +20,9 @@ export class MemberUsers {
     this.#inForce = new UsersInForce({ ...files, ...events, logger });
   }
 
-  /** The entries that are being applied have changed users, and `applied` has yet to follow. */
-  get areBehind(): boolean {
-    const { definitions, isLoaded } = this.#member.replica.stateMachine;
-    return isLoaded && this.#inForce.areBehind(definitions);
-  }
-
   tick(): void {
     const { isLoaded, isWithinEntry } = this.#member.replica.stateMachine;
-    if ((!this.#hasServed || this.areBehind) && isLoaded && !isWithinEntry) this.applied();
+    if (!this.#hasServed && isLoaded && !isWithinEntry) this.applied();
     this.#inForce.note();
   }
 

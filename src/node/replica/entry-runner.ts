@@ -100,8 +100,6 @@ export class EntryRunner {
     const { blocked, clock, forget, reads, stateMachine } = this.#options;
     let startMs = clock.monotonicMs();
     let stopped: Requester | null = null;
-    const { definitions } = stateMachine;
-    const usersRevision = definitions.revision("user");
     while (this.#at < requests.length) {
       if (this.#at % lookAheadMax === 0) prefetch(stateMachine.keyspace, requests, this.#at);
       const request = requests[this.#at++]!;
@@ -127,10 +125,8 @@ export class EntryRunner {
         endAnswered(request);
       }
       stopped = isStopped ? requester : stopped;
-      // Pushes wait until the connections have followed a change of users, and later replies must not pass them.
-      const isPaused = endMs >= this.#untilMs || definitions.revision("user") !== usersRevision;
       // A requester gets all that is returned in one turn, or it would send some of it again before the rest.
-      if (isPaused && stopped?.open.hasBatched !== true) break;
+      if (endMs >= this.#untilMs && stopped?.open.hasBatched !== true) break;
     }
     return this.#at === requests.length;
   }

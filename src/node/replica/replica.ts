@@ -221,8 +221,7 @@ export class Replica {
   /** Applies the rest of the entry at hand, if some is left: whoever compares states needs whole ones. */
   finishEntry(): void {
     if (!this.stateMachine.isWithinEntry) return;
-    const target = this.stateMachine.appliedIndex + 1;
-    while (this.stateMachine.isWithinEntry && this.#applier.applyUpTo(target, Infinity) !== null);
+    this.#applier.applyUpTo(this.stateMachine.appliedIndex + 1, Infinity);
     this.#schedule();
   }
 

@@ -47,11 +47,6 @@ export class UsersInForce {
     usersChanged(this.#definitions, false);
   }
 
-  /** Whether `definitions` are those in force, and their users have changed since `follow`. */
-  areBehind(definitions: Definitions): boolean {
-    return definitions === this.#definitions && definitions.revision("user") !== this.#revision;
-  }
-
   /** The state has moved on. True if the users may have changed. `isNew` is passed on. `note` is to follow. */
   follow({ appliedIndex, definitions }: AppliedDefinitions, isNew = false): boolean {
     const revision = definitions.revision("user");

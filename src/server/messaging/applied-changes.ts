@@ -15,10 +15,13 @@ import { mayMatchEvents, ShardChanges } from "./shard-changes.ts";
 import { ShardChannels } from "./shard-channels.ts";
 import { SubscriberReports } from "./subscriber-reports.ts";
 
-/** `channel` and `shard`: a client has published it. `event`: a keyspace notification. `local-event`: one that only this node has seen. */
-export type MessageKind = "channel" | "shard" | "event" | "local-event";
+/**
+ * `channel` and `shard`: a client has published it. `event`: a keyspace notification. `local-event`: one that only this node has seen.
+ * `restriction`: the arguments of `ExecutionEvents.restricted`, in place of a channel and a message.
+ */
+export type MessageKind = "channel" | "shard" | "event" | "local-event" | "restriction";
 
-export interface AppliedChangesOptions extends Pick<MessageSource, "hasNewUsers"> {
+export interface AppliedChangesOptions {
   readonly config: Config;
   readonly clock: Clock;
   readonly cluster: ClusterPort;
@@ -41,7 +44,6 @@ export class AppliedChanges implements MessageSource {
   readonly shardChanges: ShardChanges;
   readonly afterSubscribing: readonly MessageWait[] = [(done) => this.#reports.afterReport(done)];
   readonly afterSubscribingToEvents: MessageWait = (done) => this.shardChanges.eventReaders.afterStart(done);
-  readonly hasNewUsers: MessageSource["hasNewUsers"];
   readonly #messaging: Messaging;
   readonly #options: AppliedChangesOptions;
   readonly #reports: SubscriberReports;
@@ -58,7 +60,6 @@ export class AppliedChanges implements MessageSource {
     const { subscriptions, tracking } = messaging;
     this.#messaging = messaging;
     this.#options = options;
-    this.hasNewUsers = options.hasNewUsers;
     this.#reports = new SubscriberReports({ ...options, subscriptions });
     this.#gaps = new MessageGaps({ ...options, skipped: () => this.shardChanges.entriesSkipped() });
     this.shardChanges = new ShardChanges({
@@ -99,6 +100,12 @@ export class AppliedChanges implements MessageSource {
     this.#options.published(channel, message, kind);
     if (this.#options.appliesPastEntries()) return 0;
     return this.#messaging.subscriptions.publish(channel, message, kind === "shard");
+  }
+
+  /** As `ExecutionEvents.restricted`. */
+  restrict(userId: string, permissions: string): void {
+    this.#options.published(userId, permissions, "restriction");
+    if (!this.#options.appliesPastEntries()) this.#messaging.restrict(userId, permissions);
   }
 
   /** Without a leader no changes arrive, so the clients' caches are invalidated. */

@@ -15,7 +15,10 @@ export interface ChangePollersOptions {
   readonly kind: ChangeKind;
   readonly clock: Clock;
   readonly config: Config;
-  readonly cluster: Pick<ClusterPort, "catchUp" | "hasShards" | "keyspace" | "leading" | "nodeId" | "shards">;
+  readonly cluster: Pick<
+    ClusterPort,
+    "afterPrepared" | "catchUp" | "hasShards" | "keyspace" | "leading" | "nodeId" | "shards"
+  >;
   readonly followerMode: () => FollowerMode;
   readonly isWanted: () => boolean;
   /** This node has a leader, and what it applies is new. */
@@ -221,8 +224,10 @@ export class ChangePollers {
   /** Changes must not reach a client whose user was changed before them. A node that has other users than their shard may be behind. */
   #afterUsers(digest: number, done: (isCurrent: boolean) => void): void {
     const { cluster } = this.#options;
-    if (digest === cluster.keyspace?.editions?.usersDigest) done(true);
-    else if (!cluster.catchUp(done)) done(cluster.leading);
+    if (digest === cluster.keyspace?.editions?.usersDigest) return done(true);
+    const catchUp = (): void => void (cluster.catchUp(done) || done(cluster.leading));
+    // This shard may have yet to run its part of the transaction that has changed the users.
+    if (!cluster.afterPrepared(catchUp)) catchUp();
   }
 
   #isPatient({ startedMs }: Reader): boolean {

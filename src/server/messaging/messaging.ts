@@ -4,8 +4,11 @@
 import type { Clock } from "../../base/clock.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Config } from "../../config/config.ts";
+import { User } from "../../engine/permissions/user.ts";
 import type { ClientPort, SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import { disconnectSubscribers } from "./message-gaps.ts";
 import { Monitors } from "./monitors.ts";
 import { Outbox } from "./outbox.ts";
 import { SentinelEvents } from "./sentinel-events.ts";
@@ -38,8 +41,6 @@ export interface MessageSource {
   isForeign(key: string): boolean;
   /** A client's data command is about to be handed on. Cheap. */
   beforeCommand(): void;
-  /** A command has just changed users, and the connections follow that later in this turn. No push is sent until then. */
-  readonly hasNewUsers?: (() => boolean) | undefined;
   /** The pushes of a command are about to be sent. Cheap. */
   beforeSending(): void;
   /** Called once a turn. */
@@ -53,6 +54,7 @@ export type MessagingClients = ReadonlyMap<number, ClientPort & { readonly inbox
 export interface MessagingOptions {
   readonly config: Config;
   readonly clock: Clock;
+  readonly commands: CommandTable;
   readonly memoryBudget: MemoryBudget;
   /** Null on a gateway, which is no Sentinel. */
   readonly node: { readonly cluster: ClusterPort } | null;
@@ -61,7 +63,7 @@ export interface MessagingOptions {
 }
 
 export class Messaging {
-  readonly #outbox = new Outbox(() => this.source.hasNewUsers?.() === true);
+  readonly #outbox = new Outbox();
   readonly subscriptions = new Subscriptions(this.#outbox, (kind, name) =>
     this.source.subscribersChanged(kind, name),
   );
@@ -69,9 +71,11 @@ export class Messaging {
   readonly monitors: Monitors;
   readonly source: MessageSource;
   readonly #sentinelEvents: SentinelEvents | null;
+  readonly #options: MessagingOptions;
 
   constructor(options: MessagingOptions) {
     const { config, clock, clients } = options;
+    this.#options = options;
     this.monitors = new Monitors(clock);
     this.tracking = new Tracking({
       clock,
@@ -106,6 +110,25 @@ export class Messaging {
     this.source.poll();
     this.send();
     this.tracking.broadcast();
+  }
+
+  /** As `ExecutionEvents.restricted`, for the subscriptions that it `concerns`. O(clients). */
+  restrict(
+    userId: string,
+    permissions: string,
+    concerns: (kind: SubscriptionKind, name: string) => boolean = () => true,
+  ): void {
+    const { clients, commands } = this.#options;
+    if (this.subscriptions.isEmpty) return;
+    const selectors = permissions === "" ? [] : User.fromKeptText("", permissions, commands).selectors;
+    const isLost = (kind: SubscriptionKind, name: string): boolean =>
+      concerns(kind, name) && !selectors.some((each) => each.allowsChannel(name, kind === "pattern"));
+    this.#outbox.postAction(() =>
+      disconnectSubscribers(
+        clients.values().filter((client) => client.userId === userId),
+        isLost,
+      ),
+    );
   }
 
   /** The client has switched tracking on or off. */

@@ -10,24 +10,26 @@ interface Posted {
 }
 
 export class Outbox {
-  #posted: Posted[] = [];
-  readonly #isHeld: () => boolean;
-
-  /** Nothing is sent while `isHeld`. */
-  constructor(isHeld: () => boolean = () => false) {
-    this.#isHeld = isHeld;
-  }
+  #posted: (Posted | (() => void))[] = [];
 
   /** Holds `message` for all that are in `to` when it is sent. */
   post(message: PushMessage, to: Iterable<MessageTarget>): void {
     this.#posted.push({ message, to });
   }
 
+  /** Holds an action that has to come between the messages so far and later ones. */
+  postAction(action: () => void): void {
+    this.#posted.push(action);
+  }
+
   /** Hands everything on; to be called between replies. */
   send(): void {
-    if (this.#posted.length === 0 || this.#isHeld()) return;
+    if (this.#posted.length === 0) return;
     const posted = this.#posted;
     this.#posted = [];
-    for (const { message, to } of posted) for (const target of to) target.send(message);
+    for (const each of posted) {
+      if (typeof each === "function") each();
+      else for (const target of each.to) target.send(each.message);
+    }
   }
 }

@@ -25,6 +25,10 @@ export class Subscriptions implements SubscriptionsPort {
     this.#changed = changed;
   }
 
+  get isEmpty(): boolean {
+    return Object.values(this.#listeners).every(({ size }) => size === 0);
+  }
+
   names(kind: SubscriptionKind): Iterable<string> {
     return this.#listeners[kind].keys();
   }

@@ -15,19 +15,22 @@ function subscriberOn(world, host, channel) {
   return subscriber;
 }
 
-test.each(changes)("a message that follows %s in a transaction is not delivered", (change) => {
-  const world = new GatewayWorld({ settings }).form();
-  const [{ leader, machines }] = world.shards;
-  const hosts = [...machines, world.addGateway()];
-  const admin = world.talk(leader);
-  admin.ask(allowed);
-  const subscribers = hosts.map((host) => subscriberOn(world, host, "news"));
-  admin.ask("MULTI", change, "PUBLISH news secret", "EXEC");
-  world.whole.run(500);
-  expect(subscribers.map((each) => [each.takePushes(), each.ask("PING")])).toEqual(
-    hosts.map(() => [[], ["lost"]]),
-  );
-});
+test.each(changes)(
+  "a message that follows %s in a transaction is not delivered, despite a grant",
+  (change) => {
+    const world = new GatewayWorld({ settings }).form();
+    const [{ leader, machines }] = world.shards;
+    const hosts = [...machines, world.addGateway()];
+    const admin = world.talk(leader);
+    admin.ask(allowed);
+    const subscribers = hosts.map((host) => subscriberOn(world, host, "news"));
+    admin.ask("MULTI", change, "PUBLISH news secret", allowed, "EXEC");
+    world.whole.run(500);
+    expect(subscribers.map((each) => [each.takePushes(), each.ask("PING")])).toEqual(
+      hosts.map(() => [[], ["lost"]]),
+    );
+  },
+);
 
 test("a subscriber gets its own message from a transaction that changes users, before it leaves", () => {
   const world = new GatewayWorld({ settings, isWatched: false }).form();
@@ -91,4 +94,64 @@ test("a gateway that cannot catch up disconnects the subscribers whose messages 
   expect(admin.ask("ACL SETUSER other", "SET k v")).toEqual(["OK", "OK"]);
   expect(pushesAfter(3500)).toEqual([[], []]);
   expect(subscribers[1].ask("PING")).toEqual(["lost"]);
+});
+
+test("a gateway that reconnects does not deliver a message from the time when the user lacked the channel", () => {
+  const world = new GatewayWorld({ settings }).form();
+  const [{ leader, machines }] = world.shards;
+  const admin = world.talk(leader);
+  admin.ask(allowed);
+  const gateway = world.addGateway();
+  const subscriber = subscriberOn(world, gateway, "news");
+  const heal = world.cut(gateway, machines);
+  for (const { name } of machines) while (world.whole.network.breakOne(new Set([name, gateway.name])));
+  for (const line of ["PUBLISH news before", changes[0], "PUBLISH news secret", allowed]) admin.ask(line);
+  heal();
+  world.whole.run(2000);
+  expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([["[message, news, before]"], ["lost"]]);
+});
+
+test.each([1, 2])(
+  "a cross-shard transaction with a late part does not deliver to a user that it has changed (seed %d)",
+  (seed) => {
+    const world = new GatewayWorld({ seed, settings, shards: 2 }).form();
+    world.migrate("k", 1);
+    const { shards, whole } = world;
+    const hosts = [...shards.map(({ leader }) => leader), world.addGateway()];
+    const coordinator = world.addGateway();
+    const admin = world.talk(coordinator);
+    const digests = () => shards.map(({ leader }) => leader.process.node.keyspace.editions.usersDigest);
+    for (const change of changes) {
+      admin.ask(allowed);
+      const channels = ["news", "__keyspace@0__:j", "__keyspace@0__:k"];
+      const subscribers = hosts.flatMap((host) =>
+        channels.map((channel) => subscriberOn(world, host, channel)),
+      );
+      admin.send("MULTI", change, "SET j v", "SET k v", "PUBLISH news secret", "EXEC");
+      for (let left = 10_000; left > 0 && new Set(digests()).size === 1; left--) whole.run(0.02);
+      coordinator.freeze();
+      whole.run(200);
+      expect(new Set(digests()).size).toBe(2);
+      coordinator.resume();
+      expect(admin.ask().join()).not.toContain("-");
+      whole.run(1000);
+      expect(subscribers.flatMap((each) => each.takePushes())).toEqual([]);
+    }
+  },
+);
+
+test("a gateway gets another shard's notifications although a round trip takes more than half of election-timeout", () => {
+  const world = new GatewayWorld({
+    settings: { ...settings, "response-timeout": "3000" },
+    shards: 2,
+    machines: 1,
+  }).form();
+  world.migrate("k", 1);
+  const { network } = world.whole;
+  const admin = world.talk(world.shards[1].leader, allowed);
+  const subscriber = subscriberOn(world, world.addGateway(), "__keyspace@0__:k");
+  network.character = { ...network.character, delayMsMin: 300, delayMsMax: 300 };
+  admin.ask("ACL SETUSER other", "SET k v");
+  world.whole.run(4000);
+  expect(subscriber.takePushes()).toEqual(notified[0]);
 });

@@ -215,10 +215,10 @@ export class ShardQueues {
     const places = this.#places;
     const lastWrite = places.findLastIndex(({ answer, request }) => answer !== null && request.isWrite);
     // The command was on its way when those behind it were refused.
-    const error = places[lastWrite]?.answer === earlierCommandFailed ? earlierCommandFailed : notServed;
+    const failure = places[lastWrite]?.answer === earlierCommandFailed ? earlierCommandFailed : null;
     const unsent: ShardPlace[] = [];
     for (const [at, place] of places.entries()) {
-      if (place.isReturned && at < lastWrite) place.answer = place.refusal ?? error;
+      if (place.isReturned && at < lastWrite) place.answer = failure ?? place.refusal ?? notServed;
       else if (place.answer === null || (unsent.length > 0 && at > lastWrite)) {
         place.clearAttempt();
         unsent.push(place);

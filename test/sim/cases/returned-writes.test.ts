@@ -148,3 +148,23 @@ test("a transaction that gives way to the client of a dead node is not refused",
   const replies = world.connect("an1").ask("RPUSH {b}q job", "LMOVE {b}q {a}other LEFT LEFT");
   expect(replies).toEqual(["1", "job"]);
 });
+
+test("a script that is returned behind a failed write gets the error of the writes that follow it", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const { whole } = world;
+  const talk = world.connect("an1", "MSET {b}near near {c}far far", append("{b}near"));
+  const { disk } = whole.machine("bn1");
+  const probe = world.connect("bn1");
+  const isRefused = () => probe.ask(`DEL {b}${"x".repeat(30_000)}`)[0].startsWith("-MISCONF Errors");
+  disk.capacityBytes = 0;
+  while (!isRefused());
+  const heal = whole.network.cut("bn1", "an1");
+  talk.send("DEL {b}first");
+  whole.run(5);
+  disk.capacityBytes = Infinity;
+  while (isRefused()) whole.run(5);
+  talk.send(append("{c}far"), "SET {a}last 1");
+  whole.run(5);
+  heal();
+  expect(talk.ask().map((reply) => reply.split(" ")[0])).toEqual(["-MISCONF", "-TRYAGAIN", "-TRYAGAIN"]);
+});

@@ -73,10 +73,12 @@ export function writesOf(executions: readonly Execution[], connections: readonly
   }
   for (const [operation, write] of lastWrites) {
     const isRefused = isDeviating(errorOf(operation));
+    // An attempt that fails on several shards may leave no execution, so its error is judged as the reply of a read.
+    const hasFailedLater = errorOf(operation) !== null && write.execution.error === null;
     if (
       hasUnknownOutcome(operation) ||
       write.execution.hasBlocked === true ||
-      (write.attempt !== null && (isRefused || operation.reply.kind === "nil"))
+      (write.attempt !== null && (isRefused || hasFailedLater || operation.reply.kind === "nil"))
     )
       continue;
     const what = `took effect at ${write.execution.atMs}: ${describeOperation(operation)}`;

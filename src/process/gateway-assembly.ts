@@ -38,6 +38,7 @@ export interface GatewayAssemblyOptions
       | "configFile"
       | "isHttpInUse"
       | "lostLogLines"
+      | "fillRandom"
       | "machine"
       | "mappedFiles"
       | "memory"

@@ -31,6 +31,7 @@ export interface NodeAssemblyOptions extends Omit<ClusterNodeOptions, "events"> 
   readonly clientsPossible: number;
   readonly memory?: ServerOptions["memory"];
   readonly machine?: ServerOptions["machine"];
+  readonly fillRandom?: ServerOptions["fillRandom"];
   readonly mappedFiles: ServerOptions["mappedFiles"];
   readonly restart?: ServerOptions["restart"];
   readonly archiveAccess?: ServerOptions["archiveAccess"];
@@ -131,6 +132,7 @@ export class NodeAssembly {
       shutdown: this.shutdown,
       restart: options.restart,
       archiveAccess: options.archiveAccess,
+      fillRandom: options.fillRandom,
       ...(options.memory === undefined ? {} : { memory: options.memory }),
       ...(options.machine === undefined ? {} : { machine: options.machine }),
       memoryBudget,

@@ -53,6 +53,8 @@ export interface ServerOptions {
   readonly memoryBudget: MemoryBudget;
   /** Default: the machine of this process. */
   readonly machine?: Machine;
+  /** Default: the system's cryptographic generator. */
+  readonly fillRandom?: ((bytes: Uint8Array) => void) | undefined;
   /** The resident pages of mapped files. */
   readonly mappedFiles: {
     release(): void;

@@ -5,6 +5,7 @@
 import type { Activity, GatewayActivity, NodeActivity } from "../base/activity.ts";
 import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
+import { lazily } from "../base/lazily.ts";
 import type { Logger } from "../base/logger.ts";
 import { requiresToken, tokenIdsOf } from "../config/link-security.ts";
 import type { LocalContext } from "../engine/context.ts";
@@ -160,6 +161,7 @@ export class Server implements ServerPort, ClientHost {
       logger: options.logger,
       statistics: this.statistics,
       isVerified: options.isVerified,
+      fillRandom: options.fillRandom,
       changed: () => this.#accessChanged(),
     });
     this.#replicas =
@@ -572,7 +574,7 @@ export class Server implements ServerPort, ClientHost {
       maxMemoryPolicy: config.get("maxmemory-policy"),
       latencyPercentiles: this.#options.config.get("latency-tracking-info-percentiles"),
       lostLogLines: this.#options.lostLogLines(),
-      machine: () => (this.#options.machine ?? ownMachine)(config.get("dir")),
+      machine: lazily(() => (this.#options.machine ?? ownMachine)(config.get("dir"))),
     };
   }
 }

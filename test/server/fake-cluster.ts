@@ -302,7 +302,6 @@ export class FakeCluster implements ClusterPort, StatusSource {
         libraries: 1,
         libraryBytes: 50,
         functions: 3,
-        compiledBytes: 5000,
       },
     };
   }

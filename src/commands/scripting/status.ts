@@ -2,7 +2,6 @@
 
 import type { DefinitionKind, Definitions } from "../../keyspace/definitions.ts";
 import { librariesOf } from "./libraries.ts";
-import { compiledBytes } from "../../engine/scripts/programs.ts";
 
 export interface ScriptStatus {
   readonly scripts: number;
@@ -10,8 +9,6 @@ export interface ScriptStatus {
   readonly libraries: number;
   readonly libraryBytes: number;
   readonly functions: number;
-  /** Of the compiled forms, which this node keeps for itself. */
-  readonly compiledBytes: number;
 }
 
 /** The figures of a node whose keyspace has these definitions; null for one without a keyspace. */
@@ -22,7 +19,6 @@ export function scriptStatusOf(definitions: Definitions | null): ScriptStatus {
     libraries: definitions?.count("library") ?? 0,
     libraryBytes: bytesOfTexts(definitions, "library"),
     functions: definitions === null ? 0 : librariesOf(definitions).functions.size,
-    compiledBytes: compiledBytes(),
   };
 }
 

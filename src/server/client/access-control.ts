@@ -24,6 +24,7 @@ import { requiresToken } from "../../config/link-security.ts";
 import type { Config } from "../../config/config.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
+import { fillRandom } from "../../platform/system-random.ts";
 import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import type { Statistics } from "../metrics/statistics.ts";
 import { RefusedGateways } from "../metrics/refused-gateways.ts";
@@ -38,6 +39,8 @@ export interface AccessOptions {
   readonly statistics: Statistics;
   /** On a gateway, whose users have no passwords: whether a server has just accepted the login. */
   readonly isVerified?: ((login: Login) => boolean) | undefined;
+  /** As in `ServerOptions`. */
+  readonly fillRandom?: ((bytes: Uint8Array) => void) | undefined;
   /** Users, or what the node adds to them, have changed: connections may have other rights now, or none. */
   readonly changed: () => void;
 }
@@ -243,9 +246,9 @@ export class AccessControl implements AccessPort {
   }
 
   randomDigits(count: number): string {
-    return Buffer.from(crypto.getRandomValues(new Uint8Array(Math.ceil(count / 2))))
-      .toString("hex")
-      .slice(0, count);
+    const bytes = Buffer.alloc(Math.ceil(count / 2));
+    (this.#options.fillRandom ?? fillRandom)(bytes);
+    return bytes.toString("hex").slice(0, count);
   }
 
   /** Why the client may not run this command, or null. */

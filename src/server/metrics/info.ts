@@ -1,8 +1,8 @@
 // INFO: Redis 7.2's sections and fields, as far as they have a meaning here. A field whose value would have to be made
 // up is left out: what reads INFO copes with a missing field, and not with a wrong one.
 
+import { lazily } from "../../base/lazily.ts";
 import { humanBytes } from "../../base/numbers/human-bytes.ts";
-import { totalmem } from "node:os";
 import { redisVersion, vlotVersion } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import { formatPercentile } from "../../config/parse-value.ts";
@@ -100,21 +100,15 @@ export function infoText(sources: InfoSources, names: readonly string[]): string
 /** All sections. What several of them show is asked for once, so that they show one moment. */
 function sectionsOver(sources: InfoSources): readonly Section[] {
   const { statistics, status } = sources;
-  const figures = once(() => sources.figures());
-  const raft = once(() => status.raftStatus());
-  const keys = once(() => status.keyspaceStatus());
-  const section = (title: string, level: Section["level"], fields: Section["fields"]): Section => ({
-    name: title.toLowerCase(),
-    title,
-    level,
-    fields,
-  });
+  const figures = lazily(() => sources.figures());
+  const raft = lazily(() => status.raftStatus());
+  const keys = lazily(() => status.keyspaceStatus());
   return [
     section("Server", "default", () => server(figures())),
     section("Clients", "default", () => clients(figures())),
     section("Memory", "default", () => [
       ...memory(figures(), statistics, sources.memoryUsage()),
-      ...(raft().loading === null ? scriptMemory(keys()) : []),
+      ...(raft().loading === null ? scriptMemory(keys(), figures().machine()) : []),
     ]),
     section("Persistence", "default", () => persistence(raft(), figures())),
     section("Stats", "default", () => stats(statistics, keys(), figures())),
@@ -125,7 +119,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
         figures(),
       ),
     ),
-    section("CPU", "default", cpu),
+    section("CPU", "default", () => cpu(figures().machine())),
     section("Hotkeys", "default", () => {
       const { hasTracked, isActive } = statistics.traffic.hotKeys;
       return hasTracked ? [["hotkeys-tracking-active", Number(isActive)]] : null;
@@ -151,12 +145,6 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     section("gateway_clients", "named", () => sources.gatewayClients?.() ?? null),
     section("workload_history", "named", () => sources.history),
   ];
-}
-
-/** Gives what `make` makes when it is first asked. */
-function once<Value>(make: () => Value): () => Value {
-  let made: { readonly value: Value } | null = null;
-  return () => (made ??= { value: make() }).value;
 }
 
 function server(figures: ServerFigures): readonly Field[] {
@@ -225,7 +213,7 @@ function memory(figures: ServerFigures, statistics: Statistics, usage: MemoryUsa
   const { used: processBytes, rss } = usage;
   statistics.noteMemory(used, processBytes);
   const peak = statistics.peakMemoryBytes;
-  const total = totalmem();
+  const total = figures.machine().memoryBytes;
   return [
     ["used_memory", used],
     ["used_memory_human", humanBytes(used)],
@@ -260,19 +248,19 @@ function memory(figures: ServerFigures, statistics: Statistics, usage: MemoryUsa
 }
 
 /** Scripts and functions share one engine. */
-function scriptMemory({ scripts }: KeyspaceStatus): readonly Field[] {
+function scriptMemory({ scripts }: KeyspaceStatus, { compiledBytes }: MachineFigures): readonly Field[] {
   const textBytes = scripts.scriptBytes + scripts.libraryBytes;
   return [
-    ["used_memory_lua", scripts.compiledBytes],
-    ["used_memory_vm_eval", scripts.compiledBytes],
-    ["used_memory_lua_human", humanBytes(scripts.compiledBytes)],
+    ["used_memory_lua", compiledBytes],
+    ["used_memory_vm_eval", compiledBytes],
+    ["used_memory_lua_human", humanBytes(compiledBytes)],
     ["used_memory_scripts_eval", scripts.scriptBytes],
     ["number_of_cached_scripts", scripts.scripts],
     ["number_of_functions", scripts.functions],
     ["number_of_libraries", scripts.libraries],
     ["used_memory_vm_functions", 0],
-    ["used_memory_vm_total", scripts.compiledBytes],
-    ["used_memory_vm_total_human", humanBytes(scripts.compiledBytes)],
+    ["used_memory_vm_total", compiledBytes],
+    ["used_memory_vm_total_human", humanBytes(compiledBytes)],
     ["used_memory_functions", scripts.libraryBytes],
     ["used_memory_scripts", textBytes],
     ["used_memory_scripts_human", humanBytes(textBytes)],
@@ -334,7 +322,6 @@ function loading(status: LoadingStatus, nowSeconds: number): readonly Field[] {
 
 function stats(statistics: Statistics, keys: KeyspaceStatus, figures: ServerFigures): readonly Field[] {
   const { subscriptions, tracking } = figures.messaging;
-  const kilobytes = (bytes: number): string => (bytes / 1024).toFixed(2);
   return [
     ["total_connections_received", statistics.connectionsReceived],
     ["total_commands_processed", statistics.commandsProcessed],
@@ -394,8 +381,7 @@ function asOnlyNode(raft: RaftStatus): RaftStatus {
   return { ...raft, role: "leader", peers: [] };
 }
 
-function cpu(): readonly Field[] {
-  const { system, user } = process.cpuUsage();
+function cpu({ cpuTime: { system, user } }: MachineFigures): readonly Field[] {
   return [
     ["used_cpu_sys", (system / 1e6).toFixed(6)],
     ["used_cpu_user", (user / 1e6).toFixed(6)],
@@ -457,8 +443,6 @@ function machine({
   disk,
   memoryLimitBytes,
 }: MachineFigures): readonly Field[] {
-  const known = (name: Field[0], value: number | null): readonly Field[] =>
-    value === null ? [] : [[name, value]];
   return [
     ["machine_processors", processors],
     ...known("machine_open_files_max", openFilesMax),
@@ -467,4 +451,16 @@ function machine({
     ...known("machine_disk_free_bytes", disk?.freeBytes ?? null),
     ...known("machine_memory_limit_bytes", memoryLimitBytes),
   ];
+}
+
+function section(title: string, level: Section["level"], fields: Section["fields"]): Section {
+  return { name: title.toLowerCase(), title, level, fields };
+}
+
+function kilobytes(bytes: number): string {
+  return (bytes / 1024).toFixed(2);
+}
+
+function known(name: Field[0], value: number | null): readonly Field[] {
+  return value === null ? [] : [[name, value]];
 }

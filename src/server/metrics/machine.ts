@@ -1,6 +1,7 @@
 // The facts about a node's machine and process, which operators would otherwise look up on each machine.
 
-import { arch, availableParallelism, release, type as systemName } from "node:os";
+import { arch, availableParallelism, release, totalmem, type as systemName } from "node:os";
+import { compiledBytes } from "../../engine/scripts/programs.ts";
 import { platform } from "../../platform/platform.ts";
 
 export interface MachineFigures {
@@ -17,6 +18,11 @@ export interface MachineFigures {
   readonly disk: { readonly totalBytes: number; readonly freeBytes: number } | null;
   /** The container's memory limit; null without one. */
   readonly memoryLimitBytes: number | null;
+  readonly memoryBytes: number;
+  /** Of the compiled scripts and functions, which the process keeps for itself. */
+  readonly compiledBytes: number;
+  /** In microseconds, since the process started. */
+  readonly cpuTime: NodeJS.CpuUsage;
 }
 
 /** Asked for at the start: once the file has been replaced, the system says so in its name. */
@@ -35,6 +41,9 @@ export const ownMachine: Machine = (directory) => ({
   hugePages: platform.hugePagesMode(),
   disk: diskOf(directory),
   memoryLimitBytes: platform.memoryLimitBytes(),
+  memoryBytes: totalmem(),
+  compiledBytes: compiledBytes(),
+  cpuTime: process.cpuUsage(),
 });
 
 function diskOf(directory: string): MachineFigures["disk"] {

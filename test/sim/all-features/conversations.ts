@@ -12,8 +12,8 @@ export const scriptConversations: readonly (readonly string[])[] = [
 ];
 
 export const conversations: readonly (readonly string[])[] = [
-  // The sections Server, Memory, CPU and Gateway have figures of the real process, with which a seed would not repeat.
-  ["INFO clients persistence stats replication cluster keyspace -> ^# Clients"],
+  // The section Gateway has figures of the real process, with which a seed would not repeat.
+  ["INFO server clients memory persistence stats replication cluster keyspace -> ^# Server"],
   ["INFO commandstats errorstats latencystats -> # Commandstats"],
   ["CLIENT LIST -> cmd=client\\|list", "CLIENT LIST TYPE pubsub -> ^$|flags=P"],
   ["CLIENT KILL USER nobody -> ^-ERR No such user", "CLIENT INFO -> ^id="],

@@ -8,7 +8,14 @@ import { applyRole } from "../../../src/config/gateway-role.ts";
 import { applyStandalone } from "../../../src/config/standalone.ts";
 import { GatewayAssembly } from "../../../src/process/gateway-assembly.ts";
 import type { Station } from "../world/virtual-network.ts";
-import { adopt, loadSettings, type Settings, virtualBudget, virtualHost } from "../world/virtual-process.ts";
+import {
+  adopt,
+  loadSettings,
+  seededFill,
+  type Settings,
+  virtualBudget,
+  virtualHost,
+} from "../world/virtual-process.ts";
 import { MachineClocks, VirtualClock } from "../world/virtual-time.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 
@@ -60,6 +67,7 @@ export class VirtualGateway {
     const error = applyRole(config) ?? applyStandalone(config);
     assert(error === null, `the options of a gateway to be accepted: ${error}`);
     const clock = new VirtualClock(time, station, Object.assign(new MachineClocks(time), { wallOffsetMs }));
+    const seed = world.random.uint32();
     this.serving = new GatewayAssembly({
       ...virtualHost,
       config,
@@ -67,7 +75,8 @@ export class VirtualGateway {
       clock,
       memoryBudget: virtualBudget({ clock, config, memory: this.memory, processBytes: () => 0 }),
       logger: world.loggerOf(name),
-      random: new SeededRandom(world.random.uint32()),
+      random: new SeededRandom(seed),
+      fillRandom: seededFill(seed),
       network: network.of(station),
       featureLevel,
       events: { changed: () => undefined, ended: () => this.kill() },

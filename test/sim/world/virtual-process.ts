@@ -23,6 +23,7 @@ import { NodeAssembly, type NodeAssemblyOptions } from "../../../src/process/nod
 import { DiskError } from "../../../src/storage/disk/disk.ts";
 import { StorageError } from "../../../src/storage/errors.ts";
 import { type MemoryDisk, PowerCut } from "../../storage/memory-disk.ts";
+import { randomStream } from "../random-stream.ts";
 import { PlantedFailure } from "./planted-command.ts";
 import { VirtualHeartbeats } from "./virtual-heartbeats.ts";
 import { virtualMemory } from "./virtual-memory.ts";
@@ -51,6 +52,7 @@ export const virtualHost = {
     ...{ system: "Linux 6.1.0 x86_64", processId: 1, executable: "/usr/local/bin/vlot" },
     disk: null,
     memoryLimitBytes: null,
+    ...{ memoryBytes: 2 ** 33, compiledBytes: 0, cpuTime: { system: 0, user: 0 } },
   }),
   mappedFiles: { release: () => undefined, keepProgram: () => undefined },
   lostLogLines: () => 0,
@@ -147,6 +149,7 @@ export class VirtualProcess implements Station {
       clock: this.clock,
       logger: options.logger,
       random: randomOf(options),
+      fillRandom: seededFill(options.seed),
       network: network.of(this),
       disk,
       directory: dataPath,
@@ -366,6 +369,12 @@ function addressesOf(
 
 /** A node draws its first request id below this, and nothing else. */
 const requestIdBound = 2 ** 48;
+
+/** Stands for the system's cryptographic generator. */
+export function seededFill(seed: number): (bytes: Uint8Array) => void {
+  const random = randomStream(seed, "secrets");
+  return (bytes) => bytes.set(bytes.map(() => random.below(256)));
+}
 
 function randomOf({ seed, firstRequestId }: ProcessOptions): Random {
   const random = new SeededRandom(seed);

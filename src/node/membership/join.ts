@@ -155,9 +155,10 @@ export class Joiner {
   }
 
   #call({ host, port }: Address, args: readonly string[], done: (answer: RemoteAnswer) => void): void {
-    const { network, clock, credentials } = this.#options;
-    const timeoutMs = changeTimeoutMsOf(this.#options.config);
-    callRemote({ network, clock, credentials, args, host, port, timeoutMs }, (answer) => {
+    const { network, clock, config, credentials } = this.#options;
+    // A redirection may name an address that the leader has left, where nobody refuses the connection.
+    const timeouts = { timeoutMs: changeTimeoutMsOf(config), connectTimeoutMs: callTimeoutMsOf(config) };
+    callRemote({ network, clock, credentials, args, host, port, ...timeouts }, (answer) => {
       if (!this.#cancelled) done(answer);
     });
   }

@@ -57,6 +57,17 @@ describe("Joiner", () => {
     expect(results).toMatchObject([{ kind }]);
   });
 
+  test("gives up a connection to an address where nobody answers after connection-timeout", () => {
+    const world = new ScriptedNetwork();
+    world.network.cut("n5", "n1");
+    world.listen("n2", () => added);
+    const config = new Config();
+    config.load("connection-timeout", "1000", { kind: "flag", detail: "test" });
+    const { results } = joinWith(config, world, ["n1", "n2"]);
+    world.run(1500);
+    expect(results).toEqual([{ kind: "added", clusterId }]);
+  });
+
   test("does not advise to remove a running member whose address this node announces", () => {
     const world = new ScriptedNetwork();
     const refusal = errorFor.addressInUse(3);

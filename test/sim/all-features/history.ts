@@ -185,6 +185,7 @@ class History {
           (slot, place) => place % shards.length === at && mover.ownerOf(slot) === owner,
         );
         if (slots.length === 0) continue;
+        whole.runUntil("the owner has heard of the target", () => mover.knows(owner, target));
         mover.move(owner, target, slots);
         whole.runUntil("the slots are spread", () => mover.isIdle && mover.ownerOf(slots[0]) === target);
       }

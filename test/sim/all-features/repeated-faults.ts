@@ -187,12 +187,13 @@ function* takeDiskSpace(context: FaultContext): Steps {
 }
 
 /** The clients alone seldom use up the space that a log has reserved. Deletions are logged after other writes are refused. */
-function* fillLog({ swarm, world }: FaultContext, machine): Steps {
+function* fillLog({ supervisors, swarm, world }: FaultContext, machine): Steps {
   const { time } = world.whole;
   const untilMs = time.nowMs + 3 * swarm.electionTimeoutMs;
   const shard = world.shards.find(({ machines }) => machines.includes(machine));
   const bytes = Math.min(fillingBytesMax, 10 * swarm.network.pipeBytes);
   for (let left = fillingsMax; left > 0 && time.nowMs < untilMs; left--) {
+    if (supervisors.get(machine.name[0])?.budget.allowsLargeWrites === false) return;
     const client = world.whole.connect((shard.leader ?? machine).name);
     client.send(["DEL", `{x}filling ${left}`.padEnd(bytes, ".")], () => client.close());
     yield () => client.isOver || time.nowMs >= untilMs;

@@ -30,6 +30,11 @@ export class FaultBudget {
     return !machine.isWitness || this.#lost.size === 0;
   }
 
+  /** Whether a fault may write more than a small `witness-log-size` holds. */
+  get allowsLargeWrites(): boolean {
+    return this.#world.machines.every((machine) => this.allowsFilling(machine));
+  }
+
   /** False if `witness` is one, and has dropped entries that only `loser` has, or may soon do so. */
   #sparesCopy(witness: VirtualMachine, loser: VirtualMachine): boolean {
     if (!witness.isWitness || witness.hasLeft) return true;

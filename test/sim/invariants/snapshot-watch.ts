@@ -9,12 +9,17 @@ import type { LogIndex, NodeId } from "../../../src/raft/types.ts";
 import { type Disk, DiskError } from "../../../src/storage/disk/disk.ts";
 import { StorageError } from "../../../src/storage/errors.ts";
 import { SnapshotReader } from "../../../src/storage/snapshots/snapshot-file.ts";
-import { snapshotPointOf, type StoredSnapshot } from "../../../src/storage/snapshots/snapshot-store.ts";
+import {
+  installingName,
+  snapshotPointOf,
+  type StoredSnapshot,
+} from "../../../src/storage/snapshots/snapshot-store.ts";
 import { MemoryDisk } from "../../storage/memory-disk.ts";
 import { dataPath } from "../world/virtual-process.ts";
 import type { ClusterRecord } from "./cluster-record.ts";
 import { Violation } from "./violation.ts";
 
+const installingPath = `${dataPath}/node/snapshots/${installingName}`;
 const tierPath = `${dataPath}/node/tier`;
 
 export interface SnapshotWatchOptions {
@@ -38,6 +43,13 @@ export class SnapshotWatch {
   /** Everything up to here is in a snapshot on the disk, for sure. */
   get coveredIndex(): LogIndex {
     return this.#coveredIndex;
+  }
+
+  /** That of the leader's snapshot whose installation the next start would finish; 0 without one. */
+  get installingIndex(): LogIndex {
+    const { disk } = this.#options;
+    if (disk.durable(installingPath) === null) return 0;
+    return new SnapshotReader(durableCopy(disk, [installingPath]), installingPath, true).head.point.index;
   }
 
   /** Looks at the snapshot in force, if it is another than the last time, and at what the log has behind it. */

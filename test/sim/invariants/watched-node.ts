@@ -324,7 +324,8 @@ export class WatchedNode {
 
   /** The same of the entry of `term` at `index`, whatever the log holds now. */
   keeps(index: LogIndex, term: Term): boolean {
-    return index <= this.#snapshots.coveredIndex || this.durableLog.at(index)?.term === term;
+    const isInLog = (): boolean => this.durableLog.at(index)?.term === term;
+    return index <= this.#snapshots.coveredIndex || isInLog() || index <= this.#snapshots.installingIndex;
   }
 
   // ── The state ───────────────────────────────────────────────────────────────────────────────────────────────────

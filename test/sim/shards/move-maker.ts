@@ -142,6 +142,10 @@ export class MoveMaker {
     );
   }
 
+  knows(from: VirtualWorld, to: VirtualWorld): boolean {
+    return shardOf(from)?.remoteShards.has(idOf(to)) === true;
+  }
+
   /** Which shard answers for the slot, as far as the leaders know; undefined while none does. */
   ownerOf(slot: number): VirtualWorld | undefined {
     return this.#shards.find((world) => shardOf(world)?.standingOf(slot) === "served");

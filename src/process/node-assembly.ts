@@ -9,6 +9,7 @@ import { randomHex } from "../base/random.ts";
 import { rewriteConfigFile } from "../config/rewrite.ts";
 import type { KeyspaceObserver } from "../keyspace/keyspace-observer.ts";
 import type { ClusterMember } from "../node/member/cluster-member.ts";
+import type { Definitions } from "../keyspace/definitions.ts";
 import { ClusterNode } from "../node/cluster-node.ts";
 import type { ClusterNodeOptions } from "../node/node-options.ts";
 import { usersBeforeCluster, usersOverruled } from "../node/membership/first-state.ts";
@@ -99,11 +100,7 @@ export class NodeAssembly {
           this.#changes.publish(channel, message, isSharded ? "shard" : "channel"),
         restricted: (userId, permissions) => this.#changes.restrict(userId, permissions),
         innerCalls: () => this.server.innerCalls,
-        usersChanged: (definitions, isNew) => {
-          this.server.access.follow(definitions, isNew);
-          this.#gateways.usersChanged();
-          this.#compareUsers();
-        },
+        usersChanged: (definitions, isNew) => this.#usersChanged(definitions, isNew),
         left: () => this.#exitAfterTools(clock.monotonicMs() + toolWaitMsMax),
         failed: (error) => events.failed(error),
       },
@@ -154,6 +151,12 @@ export class NodeAssembly {
     const { node, server } = this;
     const { keys } = this.#changes.shardChanges;
     return new GatewayService({ ...this.#options, clock: node.life.clock, keys, node, server });
+  }
+
+  #usersChanged(definitions: Definitions, isNew: boolean): void {
+    this.server.access.follow(definitions, isNew);
+    this.#gateways.usersChanged();
+    this.#compareUsers();
   }
 
   #makeChanges(messaging: Messaging, clients: MessagingClients, runId: string): AppliedChanges {

@@ -154,14 +154,9 @@ export class Server implements ServerPort, ClientHost {
     this.innerCalls = new InnerCallLog(options.clock, this.statistics, this.messaging.monitors);
     this.#startedAtMs = options.clock.monotonicMs();
     this.access = new AccessControl({
-      config,
-      commands: options.commands,
-      cluster: options.cluster,
+      ...options,
       wallMs: () => options.clock.wallMs(),
-      logger: options.logger,
       statistics: this.statistics,
-      isVerified: options.isVerified,
-      fillRandom: options.fillRandom,
       changed: () => this.#accessChanged(),
     });
     this.#replicas =

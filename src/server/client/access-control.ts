@@ -24,7 +24,6 @@ import { requiresToken } from "../../config/link-security.ts";
 import type { Config } from "../../config/config.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
-import { fillRandom } from "../../platform/system-random.ts";
 import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import type { Statistics } from "../metrics/statistics.ts";
 import { RefusedGateways } from "../metrics/refused-gateways.ts";
@@ -247,7 +246,8 @@ export class AccessControl implements AccessPort {
 
   randomDigits(count: number): string {
     const bytes = Buffer.alloc(Math.ceil(count / 2));
-    (this.#options.fillRandom ?? fillRandom)(bytes);
+    if (this.#options.fillRandom === undefined) crypto.getRandomValues(bytes);
+    else this.#options.fillRandom(bytes);
     return bytes.toString("hex").slice(0, count);
   }
 

@@ -2,11 +2,11 @@
 // its steps take no time.
 
 import { assert } from "../../../src/base/assert.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
 import { Config } from "../../../src/config/config.ts";
 import { applyRole } from "../../../src/config/gateway-role.ts";
 import { applyStandalone } from "../../../src/config/standalone.ts";
 import { GatewayAssembly } from "../../../src/process/gateway-assembly.ts";
+import { randomStream } from "../random-stream.ts";
 import type { Station } from "../world/virtual-network.ts";
 import {
   adopt,
@@ -75,7 +75,7 @@ export class VirtualGateway {
       clock,
       memoryBudget: virtualBudget({ clock, config, memory: this.memory, processBytes: () => 0 }),
       logger: world.loggerOf(name),
-      random: new SeededRandom(seed),
+      random: randomStream(seed, "gateway"),
       fillRandom: seededFill(seed),
       network: network.of(station),
       featureLevel,

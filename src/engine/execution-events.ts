@@ -33,8 +33,8 @@ export interface ExecutionEvents {
   readonly waiting: WaitingAnswers;
   /** A message was published; returns how many subscribers of this node got it. */
   published(channel: string, message: string, isSharded: boolean, isRelayed: boolean): number;
-  /** Later messages must not reach the user's subscribers that have lost a channel. `permissions` is a `User.permissionsText`, or "" for none. */
-  restricted(userId: string, permissions: string): void;
+  /** Later messages must not reach the user's subscribers that have lost a channel. `loss` is as in permissions/channel-loss.ts. */
+  restricted(userId: string, loss: string): void;
   /** The cluster was told something else of its options: all that it was told, by name. */
   settingsChanged(settings: ReadonlyMap<string, string>): void;
   /** A script has something to say in the diagnostic log. */

@@ -18,7 +18,7 @@
 //   raft.headroom, raft.nowrites    see node/requests/leader-questions.ts
 //   follow index kinds              any number of `messages index { sharded channel message }`, with all that the gateway subscribes to
 //                                   up to that entry; or `gap` if the node lacks some. The index -1 asks for new messages only.
-//                                   `2 user-id permissions` among the messages says that a user may have lost channels there
+//                                   `2 user-id loss` among the messages says that a user has lost channels there
 //   unfollow                        no reply
 //   subscribe all kinds { kind name count }     1 once PUBLISH counts these subscribers. With all = 1 they replace the earlier ones
 //   track on                        any number of `keys complete key …`. With complete = 0, as in the first, any key may have changed

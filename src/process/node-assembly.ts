@@ -98,7 +98,7 @@ export class NodeAssembly {
         },
         published: (channel, message, isSharded) =>
           this.#changes.publish(channel, message, isSharded ? "shard" : "channel"),
-        restricted: (userId, permissions) => this.#changes.restrict(userId, permissions),
+        restricted: (userId, loss) => this.#changes.restrict(userId, loss),
         innerCalls: () => this.server.innerCalls,
         usersChanged: (definitions, isNew) => this.#usersChanged(definitions, isNew),
         left: () => this.#exitAfterTools(clock.monotonicMs() + toolWaitMsMax),

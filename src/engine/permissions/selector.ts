@@ -151,6 +151,11 @@ export class Selector {
     return false;
   }
 
+  /** The patterns of its rules about channels. */
+  get channelRules(): readonly string[] {
+    return this.#allChannels ? ["*"] : this.#channels;
+  }
+
   /** A pattern to subscribe to must be one that the rules name; a plain channel matches them. */
   allowsChannel(channel: string, isPattern: boolean): boolean {
     if (this.#allChannels) return true;

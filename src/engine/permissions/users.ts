@@ -5,6 +5,7 @@ import { assert } from "../../base/assert.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import type { DataContext } from "../context.ts";
 import type { CommandTable } from "../table.ts";
+import { channelLossOf } from "./channel-loss.ts";
 import { defaultUserName, isBuiltIn, User } from "./user.ts";
 import { findUser, userIdOf, userNameOf } from "./user-id.ts";
 
@@ -89,8 +90,8 @@ export function changeUser(context: DataContext, name: string, change: () => voi
   if (before === undefined || after === before) return;
   const kept = after?.creation === before.creation ? after : null;
   if (kept === null) dropWaitersOf(context, name);
-  else if (kept.selectors.some((selector) => selector.allowsChannel("*", true))) return;
-  context.keyspace.whenFinal(() => context.events.restricted(userIdOf(before), kept?.permissionsText ?? ""));
+  const loss = channelLossOf(before, kept);
+  if (loss !== null) context.keyspace.whenFinal(() => context.events.restricted(userIdOf(before), loss));
 }
 
 /** Drops the blocked commands of a user that is deleted. Their node or gateway may not know of the deletion yet. */

@@ -103,9 +103,9 @@ export class AppliedChanges implements MessageSource {
   }
 
   /** As `ExecutionEvents.restricted`. */
-  restrict(userId: string, permissions: string): void {
-    this.#options.published(userId, permissions, "restriction");
-    if (!this.#options.appliesPastEntries()) this.#messaging.restrict(userId, permissions);
+  restrict(userId: string, loss: string): void {
+    this.#options.published(userId, loss, "restriction");
+    if (!this.#options.appliesPastEntries()) this.#messaging.restrict(userId, loss);
   }
 
   /** Without a leader no changes arrive, so the clients' caches are invalidated. */

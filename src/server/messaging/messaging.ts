@@ -4,10 +4,9 @@
 import type { Clock } from "../../base/clock.ts";
 import type { MemoryBudget } from "../../base/memory-budget.ts";
 import type { Config } from "../../config/config.ts";
-import { User } from "../../engine/permissions/user.ts";
+import { lostBy } from "../../engine/permissions/channel-loss.ts";
 import type { ClientPort, SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
-import type { CommandTable } from "../../engine/table.ts";
 import { disconnectSubscribers } from "./message-gaps.ts";
 import { Monitors } from "./monitors.ts";
 import { Outbox } from "./outbox.ts";
@@ -54,7 +53,6 @@ export type MessagingClients = ReadonlyMap<number, ClientPort & { readonly inbox
 export interface MessagingOptions {
   readonly config: Config;
   readonly clock: Clock;
-  readonly commands: CommandTable;
   readonly memoryBudget: MemoryBudget;
   /** Null on a gateway, which is no Sentinel. */
   readonly node: { readonly cluster: ClusterPort } | null;
@@ -71,11 +69,11 @@ export class Messaging {
   readonly monitors: Monitors;
   readonly source: MessageSource;
   readonly #sentinelEvents: SentinelEvents | null;
-  readonly #options: MessagingOptions;
+  readonly #clients: MessagingClients;
 
   constructor(options: MessagingOptions) {
     const { config, clock, clients } = options;
-    this.#options = options;
+    this.#clients = clients;
     this.monitors = new Monitors(clock);
     this.tracking = new Tracking({
       clock,
@@ -115,17 +113,16 @@ export class Messaging {
   /** As `ExecutionEvents.restricted`, for the subscriptions that it `concerns`. O(clients). */
   restrict(
     userId: string,
-    permissions: string,
+    loss: string,
     concerns: (kind: SubscriptionKind, name: string) => boolean = () => true,
   ): void {
-    const { clients, commands } = this.#options;
     if (this.subscriptions.isEmpty) return;
-    const selectors = permissions === "" ? [] : User.fromKeptText("", permissions, commands).selectors;
+    const wasLost = lostBy(loss);
     const isLost = (kind: SubscriptionKind, name: string): boolean =>
-      concerns(kind, name) && !selectors.some((each) => each.allowsChannel(name, kind === "pattern"));
+      concerns(kind, name) && wasLost(name, kind === "pattern");
     this.#outbox.postAction(() =>
       disconnectSubscribers(
-        clients.values().filter((client) => client.userId === userId),
+        this.#clients.values().filter((client) => client.userId === userId),
         isLost,
       ),
     );

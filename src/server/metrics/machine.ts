@@ -36,11 +36,22 @@ export const ownMachine: Machine = (directory) => ({
   system: `${systemName()} ${release()} ${arch() === "x64" ? "x86_64" : arch()}`,
   processId: process.pid,
   executable,
-  processors: availableParallelism(),
-  openFilesMax: platform.openFilesMax(),
-  hugePages: platform.hugePagesMode(),
-  disk: diskOf(directory),
-  memoryLimitBytes: platform.memoryLimitBytes(),
+  // Most sections of INFO need none of these, and each asks the system.
+  get processors() {
+    return availableParallelism();
+  },
+  get openFilesMax() {
+    return platform.openFilesMax();
+  },
+  get hugePages() {
+    return platform.hugePagesMode();
+  },
+  get disk() {
+    return diskOf(directory);
+  },
+  get memoryLimitBytes() {
+    return platform.memoryLimitBytes();
+  },
   memoryBytes: totalmem(),
   compiledBytes: compiledBytes(),
   cpuTime: process.cpuUsage(),

@@ -155,3 +155,21 @@ test("a gateway gets another shard's notifications although a round trip takes m
   world.whole.run(4000);
   expect(subscriber.takePushes()).toEqual(notified[0]);
 });
+
+test("a gateway that hears late of earlier grants keeps the subscriber", () => {
+  const world = new GatewayWorld({ settings, shards: 2 }).form();
+  world.migrate("k", 1);
+  const [first, second] = world.shards;
+  const admin = world.talk(first.leader, "ACL SETUSER u on >p ~* +@all &news &old &shard");
+  const gateway = world.addGateway();
+  subscriberOn(world, gateway, "news").subscribe("shard", "SSUBSCRIBE");
+  const heal = world.cut(gateway, second.machines);
+  for (const { name } of second.machines) while (world.whole.network.breakOne(new Set([name, gateway.name])));
+  admin.ask("ACL SETUSER u resetchannels &news &shard", "ACL SETUSER u &__keyspace@0__:k");
+  const subscriber = subscriberOn(world, gateway, "__keyspace@0__:k");
+  heal();
+  world.whole.run(2000);
+  admin.ask("SET k v");
+  world.whole.run(100);
+  expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([notified[0], ["PONG"]]);
+});

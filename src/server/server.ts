@@ -429,9 +429,10 @@ export class Server implements ServerPort, ClientHost {
 
   #accessChanged(): void {
     for (const client of [...this.#clients.values()]) {
-      if (client.access.follow() && client.inbox.mayListen()) continue;
+      const isLoggedIn = client.access.follow();
+      if (isLoggedIn && client.inbox.mayListen()) continue;
       // It may be the one that did it, and is owed an answer.
-      if (client.outputBytes > 0) client.dismiss();
+      if (isLoggedIn || client.outputBytes > 0) client.dismiss();
       else client.connection.close();
     }
   }

@@ -198,7 +198,8 @@ export class Client implements ClientPort, QueueOwner, Requester {
     this.isDismissed = true;
     this.inbox.subscriber.clear();
     this.closeAfterReplies();
-    if (this.wait.isForOthers) this.connection.abandon();
+    // No command of a transaction blocks, so the rest of its reply is about to come.
+    if (this.wait.isForOthers && this.mayWait) this.connection.abandon();
   }
 
   answerLater(): LaterReply {

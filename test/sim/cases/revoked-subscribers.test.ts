@@ -173,3 +173,14 @@ test("a gateway that hears late of earlier grants keeps the subscriber", () => {
   world.whole.run(100);
   expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([notified[0], ["PONG"]]);
 });
+
+test("a subscriber that restricts its own user in a transaction gets the reply", () => {
+  const world = new GatewayWorld({ settings, isWatched: false }).form();
+  const [{ leader, machines }] = world.shards;
+  for (const host of [...machines, world.addGateway()]) {
+    world.talk(leader, allowed);
+    const subscriber = subscriberOn(world, host, "news");
+    const replies = subscriber.ask("MULTI", "SET k v", "UNSUBSCRIBE news", changes[0], "EXEC");
+    expect([host.name, replies.at(-1)]).toEqual([host.name, expect.stringMatching(/^\[OK, .*OK\]$/)]);
+  }
+});

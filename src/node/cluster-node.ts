@@ -322,7 +322,7 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
   }
 
   get hasNewestState(): boolean {
-    return this.leading && !this.#member!.catchUp.mayBeOvertaken;
+    return this.leading && this.#member!.hasCurrentLeader && !this.#member!.catchUp.mayBeOvertaken;
   }
 
   get lastLeaderId(): NodeId {

@@ -54,7 +54,7 @@ export interface ClusterPort {
   readonly currentTerm: number;
   /** Never true on a witness, which serves no client. */
   readonly leading: boolean;
-  /** It leads, and no follower can have applied and acknowledged an entry before it. Otherwise it needs `catchUp` for that. */
+  /** It leads, has applied the entries of earlier terms, and no follower can have acknowledged an entry before it. Otherwise it needs `catchUp` for that. */
   readonly hasNewestState: boolean;
   readonly isWitness: boolean;
   /** Null unless this node leads and serves. O(users + slots). */

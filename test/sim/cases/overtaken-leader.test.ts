@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { textOf } from "../world/virtual-client.ts";
 import { Talk } from "./talk.ts";
 
 const channel = "__keyspace@0__:k";
@@ -49,4 +50,31 @@ test("a subscriber of the leader gets the notifications from before its UNSUBSCR
 test("the leader goes by the new permissions", () => {
   expect(overtake("ACL SETUSER u +echo").talk.ask("ECHO a")).toEqual(["a"]);
   expect(overtake("ACL SETUSER u -ping").talk.ask("PING").join()).toStartWith("-NOPERM");
+});
+
+test("UNSUBSCRIBE on a new leader waits for the message that its predecessor has acknowledged", () => {
+  const world = new VirtualWorld({ seed: 1, machines: 3, settings: { "election-timeout": "1000" } });
+  world.formCluster();
+  const [leader, successor, other] = world.machines;
+  const subscriber = world.connect(successor.name);
+  subscriber.send(["HELLO", "3"], () => undefined);
+  subscriber.send(["SUBSCRIBE", "news"], null);
+  world.run(200);
+  const runUntil = (isDone) => {
+    for (let left = 200_000; left > 0 && !isDone(); left--) world.run(0.0625);
+  };
+  const { raft } = successor.process.node.member;
+  const { lastIndex } = raft;
+  world.network.cut(leader.name, other.name);
+  const publisher = new Talk(world, leader.name);
+  publisher.send("PUBLISH news last");
+  runUntil(() => raft.lastIndex > lastIndex);
+  world.network.cut(leader.name, successor.name);
+  expect(publisher.ask()).toEqual(["1"]);
+  leader.kill();
+  runUntil(() => raft.role === "leader");
+  world.time.after(50, world.network.cut(other.name, successor.name));
+  subscriber.send(["UNSUBSCRIBE", "news"], null);
+  world.run(1000);
+  expect(subscriber.pushes.slice(1).map(textOf)).toEqual(["[message, news, last]", "[unsubscribe, news, 0]"]);
 });

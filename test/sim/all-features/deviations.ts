@@ -306,6 +306,13 @@ const asInRedis: readonly Row[] = [
         (had("cluster mode") && had("server"))),
   },
   {
+    deviation: "early timeout",
+    cause:
+      "A shard refuses the WAIT of a deleted user, whose gateway has yet to close the connection. The count is still true.",
+    holds: ({ had, isOnGateway, operation }) =>
+      operation.calls[0][0] === "WAIT" && isOnGateway && had("revocation"),
+  },
+  {
     deviation: "error",
     cause: "CLIENT UNBLOCK with ERROR.",
     holds: ({ connection, error, had }) => unblocked.test(error) && had("unblock", connection.name),

@@ -90,7 +90,6 @@ test("followers give up uncommitted entries of a term that has had two leaders",
   const [first, second, third] = world.machines;
   const image = second.disk.copy();
   const lead = (machine, ...lines) => {
-    world.run(50);
     world.expectCall(machine.name, ["RAFT.TIMEOUT_NOW"], /OK/);
     world.runUntil("it leads", () => machine.process.node.disposition === "serve");
     const talk = new Talk(world, machine.name);
@@ -102,6 +101,7 @@ test("followers give up uncommitted entries of a term that has had two leaders",
   for (const machine of [second, third]) machine.kill();
   second.putBack(image);
   for (const machine of [first, second]) machine.start();
+  world.run(50);
   expect(lead(first, ...Array(3).fill("RPUSH list first"))).toBe(term);
   for (const machine of [first, second]) machine.cutPower();
   for (const machine of [second, third]) machine.start();

@@ -45,14 +45,15 @@ describe("a leader that is cut off", () => {
     const world = clusterOf(1);
     const leader = leaderOf(world);
     cutOff(world, leader);
+    // A read that arrives later than the write is not in its batch, and gets another error.
+    world.network.character = { ...world.network.character, cutEvery: 0 };
     const answers = sendAll(world, leader, "INCR k", "GET k", "PING");
     world.run(200);
     expect(answers).toEqual([]);
-    world.runUntil("an answer", () => answers.length > 0);
-    expect(answers[0]).toBe("-TIMEOUT not committed yet");
+    world.runUntil("the answers", () => answers.length === 3);
+    expect(answers).toEqual(["-TIMEOUT not committed yet", "-TIMEOUT no quorum for read", "PONG"]);
     world.settle();
     expect(textOf(world.call(leaderOf(world), ["GET", "k"]))).toBe("(nil)");
-    expect(answers.slice(1)).toEqual([`-TIMEOUT no quorum for read`, "PONG"]);
   });
 
   test("gives a pending write its real answer when the next leader commits it", () => {

@@ -8,6 +8,7 @@ import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { frameType } from "../../src/peer/frame.ts";
 import { encodeChunk } from "../../src/peer/snapshots/snapshot-codec.ts";
 import { snapshotBytesMax } from "../../src/peer/snapshots/snapshot-file.ts";
+import { logIndexMax } from "../../src/raft/types.ts";
 import { type Counts, testHistories } from "../sim/histories.ts";
 import { snapshotsPath } from "../sim/faults/log-places.ts";
 import { VirtualWorld } from "../sim/world/virtual-world.ts";
@@ -138,4 +139,22 @@ test("a snapshot of a member that does not lead changes nothing, and is not in t
   expect([receivedBy(straggler), appliedBy(world, straggler.name) < 10_000]).toEqual([1, true]);
   impostor.closeAll();
   expectAgreement(world);
+});
+
+test("a snapshot that would use up the indexes is not installed", () => {
+  const { world, liar } = worldWithLiar(3);
+  const machine = world.machine(othersThan(world, leaderOf(world))[0]);
+  const { clusterId, currentTerm, member } = machine.process.node;
+  const term = currentTerm + 1;
+  const point = { index: logIndexMax - 1, term, stampMs: world.time.nowMs, crc: 1 };
+  const membership = { index: 1, membership: member.raft.membership };
+  const head = { point, membership, owner: { clusterId, nodeId: liar.id } };
+  const bytes = snapshotBytes(head, keyspaceChunks(new Keyspace(databaseCount)));
+  sendSnapshot(liar.peer.ownLink(machine.name, "bulk", liar.id), {
+    term,
+    id: snapshotIdOf(point, bytes),
+    bytes,
+  });
+  world.run(500);
+  expect(appliedBy(world, machine.name)).toBeLessThan(1000);
 });

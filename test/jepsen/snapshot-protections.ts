@@ -210,7 +210,7 @@ export const snapshotProtections: readonly Protection[] = [
     name: "snapshot-at-any-index",
     summary: "a snapshot may use up all indexes there are",
     testFile: falseSnapshots,
-    title: "no snapshot ends",
+    title: "a snapshot that would use up",
     edits: [{ file: "raft/message-fault.ts", find: "index > snapshotIndexMax || ", replace: nothing }],
   },
   {

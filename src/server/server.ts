@@ -429,10 +429,11 @@ export class Server implements ServerPort, ClientHost {
 
   #accessChanged(): void {
     for (const client of [...this.#clients.values()]) {
-      const isLoggedIn = client.access.follow();
-      if (isLoggedIn && client.inbox.mayListen()) continue;
+      const { access } = client;
+      if (access.follow())
+        client.loseChannels((kind, name) => !access.allowsChannel(name, kind === "pattern"));
       // It may be the one that did it, and is owed an answer.
-      if (isLoggedIn || client.outputBytes > 0) client.dismiss();
+      else if (client.outputBytes > 0 || client.wait.isForWrite) client.dismiss();
       else client.connection.close();
     }
   }

@@ -124,6 +124,8 @@ export interface ClientPort {
   closeAfterReplies(): void;
   /** The same for a client that has missed a message or lost its user. It gets no further message, and a blocked command does not delay the closing. */
   dismiss(): void;
+  /** Its user may no longer have the subscriptions that `isLost` names. If it has one, it gets no further message there, and is dismissed. */
+  loseChannels(isLost: (kind: SubscriptionKind, name: string) => boolean): void;
   /** False inside a transaction, where a command must not block. */
   readonly mayWait: boolean;
   /** Answers with a reply that is already encoded in the client's protocol; the bytes are valid only during the call. */

@@ -20,6 +20,8 @@ export class ClientWait {
   isForLater = false;
   /** The local command has been forwarded as a data command, so its reply does not take long. */
   isForwarding = false;
+  /** The local command has sent a write, which may have changed the client's own user. It holds until the whole reply is written. */
+  isForWrite = false;
   /** The local command is a blocking one, such as WAIT, so its reply may never come. */
   isBlockingLocal = false;
   /** The request is blocked on keys. */

@@ -21,6 +21,7 @@ import type {
   PeerHello,
   PlacedCommand,
   ReplyMode,
+  SubscriptionKind,
 } from "../../engine/ports/client-port.ts";
 import { newHandshake, type SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import { Transaction } from "../../engine/transactions/transaction.ts";
@@ -199,7 +200,13 @@ export class Client implements ClientPort, QueueOwner, Requester {
     this.inbox.subscriber.clear();
     this.closeAfterReplies();
     // No command of a transaction blocks, so the rest of its reply is about to come.
-    if (this.wait.isForOthers && this.mayWait) this.connection.abandon();
+    if (this.wait.isForOthers && this.mayWait && !this.wait.isForWrite) this.connection.abandon();
+  }
+
+  loseChannels(isLost: (kind: SubscriptionKind, name: string) => boolean): void {
+    this.inbox.subscriber.mute(isLost);
+    // The write may be a transaction that ends these subscriptions before it gives up their channels.
+    if (this.inbox.subscriber.hasMuted && !this.wait.isForWrite) this.dismiss();
   }
 
   answerLater(): LaterReply {
@@ -213,6 +220,10 @@ export class Client implements ClientPort, QueueOwner, Requester {
         write(this.#out.reply);
         this.#out.countErrors();
         goOn?.();
+        if (this.wait.isForWrite && this.mayWait && !this.wait.isForLater) {
+          this.wait.isForWrite = false;
+          if (this.inbox.subscriber.hasMuted) this.dismiss();
+        }
         this.#host.flushLater(this.connection);
         this.#host.processLater(this.connection);
       },

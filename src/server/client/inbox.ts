@@ -141,14 +141,6 @@ export class Inbox implements InboxPort, TrackingClient {
     return bytes;
   }
 
-  /** Whether the client's user may still listen to all that it listens to. */
-  mayListen(): boolean {
-    for (const kind of subscriptionKinds)
-      for (const name of this.subscriber.names(kind))
-        if (!this.#client.access.allowsChannel(name, kind === "pattern")) return false;
-    return true;
-  }
-
   track(options: TrackingOptions | null): void {
     if (options === null) this.tracking = null;
     else {

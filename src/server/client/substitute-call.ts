@@ -92,6 +92,7 @@ export class SubstituteCall implements Requester {
   began(request: Request): void {
     this.#later = this.#client.answerLater();
     this.#client.wait.isForwarding = true;
+    this.#client.wait.isForWrite = request.isWrite;
     this.#client.inbox.began(request);
   }
 

@@ -7,7 +7,6 @@ import type { Config } from "../../config/config.ts";
 import { lostBy } from "../../engine/permissions/channel-loss.ts";
 import type { ClientPort, SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
-import { disconnectSubscribers } from "./message-gaps.ts";
 import { Monitors } from "./monitors.ts";
 import { Outbox } from "./outbox.ts";
 import { SentinelEvents } from "./sentinel-events.ts";
@@ -120,12 +119,9 @@ export class Messaging {
     const wasLost = lostBy(loss);
     const isLost = (kind: SubscriptionKind, name: string): boolean =>
       concerns(kind, name) && wasLost(name, kind === "pattern");
-    this.#outbox.postAction(() =>
-      disconnectSubscribers(
-        this.#clients.values().filter((client) => client.userId === userId),
-        isLost,
-      ),
-    );
+    this.#outbox.postAction(() => {
+      for (const client of this.#clients.values()) if (client.userId === userId) client.loseChannels(isLost);
+    });
   }
 
   /** The client has switched tracking on or off. */

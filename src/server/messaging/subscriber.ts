@@ -13,10 +13,16 @@ export class Subscriber implements SubscriberPort {
   readonly #subscriptions: Subscriptions;
   readonly #target: MessageTarget;
   #names: Readonly<Record<SubscriptionKind, Set<string>>> | null = null;
+  /** The kinds and names of the subscriptions that get no messages. */
+  #muted: Set<string> | null = null;
 
   constructor(subscriptions: Subscriptions, target: MessageTarget) {
     this.#subscriptions = subscriptions;
     this.#target = target;
+  }
+
+  get hasMuted(): boolean {
+    return this.#muted !== null && this.#muted.size > 0;
   }
 
   names(kind: SubscriptionKind): readonly string[] {
@@ -36,10 +42,21 @@ export class Subscriber implements SubscriberPort {
 
   remove(kind: SubscriptionKind, name: string): void {
     if (this.#names === null || !this.#names[kind].delete(name)) return;
+    this.#muted?.delete(`${kind} ${name}`);
     this.#subscriptions.remove(kind, name, this.#target);
     if (kinds.some((any) => this.count(any) > 0)) return;
     this.#names = null;
     this.isActive = false;
+  }
+
+  /** Stops the messages of the subscriptions that `isLost` names. They remain in `names` and `count` until they are removed. */
+  mute(isLost: (kind: SubscriptionKind, name: string) => boolean): void {
+    if (!this.isActive) return;
+    for (const kind of kinds)
+      for (const name of this.names(kind).filter((each) => isLost(kind, each))) {
+        (this.#muted ??= new Set()).add(`${kind} ${name}`);
+        this.#subscriptions.remove(kind, name, this.#target);
+      }
   }
 
   clear(): void {

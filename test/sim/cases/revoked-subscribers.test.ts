@@ -174,13 +174,50 @@ test("a gateway that hears late of earlier grants keeps the subscriber", () => {
   expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([notified[0], ["PONG"]]);
 });
 
-test("a subscriber that restricts its own user in a transaction gets the reply", () => {
-  const world = new GatewayWorld({ settings, isWatched: false }).form();
+const secret = "__keyspace@0__:secret";
+
+/** What `act` returns for a new subscriber on each node of the first shard, and on a gateway. */
+function onEveryHost(shards, act) {
+  const world = new GatewayWorld({ settings, shards, isWatched: false }).form();
   const [{ leader, machines }] = world.shards;
-  for (const host of [...machines, world.addGateway()]) {
-    world.talk(leader, allowed);
-    const subscriber = subscriberOn(world, host, "news");
-    const replies = subscriber.ask("MULTI", "SET k v", "UNSUBSCRIBE news", changes[0], "EXEC");
-    expect([host.name, replies.at(-1)]).toEqual([host.name, expect.stringMatching(/^\[OK, .*OK\]$/)]);
-  }
+  const admin = world.talk(leader);
+  const results = [...machines, world.addGateway()].map((host) => {
+    admin.ask(allowed);
+    const subscriber = subscriberOn(world, host, secret);
+    subscriber.subscribe("other");
+    const reply = act(subscriber).at(-1);
+    world.whole.run(300);
+    return [
+      reply,
+      subscriber.takePushes().filter((push) => push.startsWith("[message")),
+      subscriber.ask("PING")[0],
+    ];
+  });
+  return [...new Set(results.map((each) => JSON.stringify(each)))].map((each) => JSON.parse(each));
+}
+
+const keepsOther = "ACL SETUSER u resetchannels &other";
+
+test.each([1, 2])("with %d shards, a transaction may unsubscribe and then give up the channel", (shards) => {
+  const results = onEveryHost(shards, (subscriber) =>
+    subscriber.ask("MULTI", "SET k v", `UNSUBSCRIBE ${secret}`, keepsOther, "EXEC"),
+  );
+  expect(results).toEqual([[`[OK, [unsubscribe, ${secret}, 1], OK]`, [], "PONG"]]);
+});
+
+test.each([1, 2])(
+  "with %d shards, a transaction that keeps a lost channel is answered and closed",
+  (shards) => {
+    const results = onEveryHost(shards, (subscriber) =>
+      subscriber.ask("MULTI", "UNSUBSCRIBE other", keepsOther, "SET secret v", allowed, "EXEC"),
+    );
+    expect(results).toEqual([[expect.stringMatching(/OK\]$/), [], "lost"]]);
+  },
+);
+
+test.each([
+  [changes[0], "OK"],
+  [changes[1], "1"],
+])("with several shards, the user's own %s is answered before the connection closes", (change, reply) => {
+  expect(onEveryHost(2, (subscriber) => subscriber.ask(change))).toEqual([[reply, [], "lost"]]);
 });

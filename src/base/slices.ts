@@ -14,6 +14,8 @@ export type Sliced<Result = void> = Generator<void, Result, void>;
 
 /** So many items are sorted at once, in about a millisecond. */
 const runLength = 1024;
+/** The runtime sorts up to so many items by another algorithm once the caller is compiled. */
+const shortRunLength = 16;
 
 /** Runs `work` without pauses. */
 export function completed<Result>(work: Generator<unknown, Result, undefined>): Result {
@@ -65,9 +67,9 @@ export function* sortInSlices<Item>(
   compare: (one: Item, other: Item) => number,
 ): Sliced<Item[]> {
   const { length } = items;
-  if (length <= runLength) return items.sort(compare);
+  if (length <= runLength) return sortRun(items, compare);
   for (let from = 0; from < length; from += runLength) {
-    const run = items.slice(from, from + runLength).sort(compare);
+    const run = sortRun(items.slice(from, from + runLength), compare);
     for (let at = 0; at < run.length; at++) items[from + at] = run[at]!;
     budget.spend(30 * runLength);
     if (budget.isSliceOver) yield;
@@ -87,4 +89,16 @@ export function* sortInSlices<Item>(
     [source, target] = [target, source];
   }
   return source;
+}
+
+/** Sorts in place. Equal inputs always take the same comparisons, so that the steps that `compare` spends repeat. */
+function sortRun<Item>(items: Item[], compare: (one: Item, other: Item) => number): Item[] {
+  if (items.length > shortRunLength) return items.sort(compare);
+  for (let next = 1; next < items.length; next++) {
+    const item = items[next]!;
+    let at = next;
+    for (; at > 0 && compare(items[at - 1]!, item) > 0; at--) items[at] = items[at - 1]!;
+    items[at] = item;
+  }
+  return items;
 }

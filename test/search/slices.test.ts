@@ -78,6 +78,23 @@ test.each([["FLUSHALL"], ["SWAPDB", "0", "1"]].map((args) => [args]))(
   },
 );
 
+test.each([12, 16, 17, 40])(
+  "sortInSlices takes the same steps for %d items, also once it is compiled",
+  (count) => {
+    const items = Array.from({ length: count }, (_, at) => [(at * 7 + 3) % 13, at]);
+    const expected = items.toSorted(([one], [other]) => one - other);
+    const stepCounts = new Set();
+    let sorted;
+    for (let round = 0; round < 30_000; round++) {
+      const budget = new Budget();
+      const compare = (one, other) => (budget.spend(1), one[0] - other[0]);
+      sorted = completed(sortInSlices(items.slice(), budget, compare));
+      stepCounts.add(budget.spentSteps);
+    }
+    expect([sorted, stepCounts.size]).toEqual([expected, 1]);
+  },
+);
+
 test("sortInSlices is stable", () => {
   const random = new SeededRandom(seed);
   const items = Array.from({ length: 5001 }, (_, at) => [random.below(100), at]);

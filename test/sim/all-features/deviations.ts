@@ -160,8 +160,9 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "closed connection",
     cause:
-      "A failure or a lost packet outlasts `leader-wait-timeout` or `proxy-response-timeout`, and the outcome of a write is unknown.",
-    holds: ({ had, isPatient }) => !isPatient && (had("server") || had("lossy")),
+      "A failure or a lost packet outlasts `leader-wait-timeout` or `proxy-response-timeout`, and the outcome of a write is unknown. Or the client has subscribed, and its gateway lacks messages, or the users that decide who may get them.",
+    holds: ({ connection, had, isPatient }) =>
+      !isPatient && (had("server") || had("lossy")) && mayMissSomething(connection),
   },
   {
     deviation: "error",
@@ -194,7 +195,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "closed connection",
     cause:
-      "The client is connected to a node, which cannot learn the outcome of a write or has missed a message.",
+      "The client is connected to a node, which cannot learn the outcome of a write or has missed a message or a change of the client's channels.",
     holds: ({ connection, had, isOnGateway }) =>
       !isOnGateway && had("server") && mayMissSomething(connection),
   },

@@ -94,10 +94,11 @@ export class DefinitionGossip {
     return editions.after(sync?.revision ?? 0).some(({ kind }) => isSearchKind(kind));
   }
 
-  /** Whether the changes up to that `DefinitionVersions.revision` have yet to reach a shard that can take them. */
+  /** Whether the changes up to that `DefinitionVersions.revision` have yet to reach the shard. */
   lacksChanges(id: ShardId, revision: number): boolean {
-    const sync = this.#syncs.get(id);
-    return sync?.isOlder !== true && (sync?.revision ?? 0) < revision;
+    const { editions } = this.#options.member.replica.stateMachine.keyspace;
+    // Revisions start over when a snapshot is installed.
+    return (this.#syncs.get(id)?.revision ?? 0) < Math.min(revision, editions?.revision ?? 0);
   }
 
   /** How many shards are behind; null on a node that does not send definitions. */

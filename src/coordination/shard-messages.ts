@@ -5,7 +5,7 @@ import { Backoff } from "../base/backoff.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { messagesCommand, spreadCommand } from "../shard-entries/spreading.ts";
-import { levelOfAllShards } from "../shard-state/remote-levels.ts";
+import { levelOfAllShards, levelOfShard } from "../shard-state/remote-levels.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import type { Request } from "../engine/requests/request.ts";
 import { ConnectionPool } from "../calls/connection-pool.ts";
@@ -50,13 +50,14 @@ const entryLimits = { count: 1000, bytes: 1024 * 1024 } as const;
 const outboxLimits = { count: 500_000, bytes: 64 * 1024 * 1024 } as const;
 /** What every replica keeps for the next leader. */
 const recentLimits = { count: 10_000, bytes: 4 * 1024 * 1024 } as const;
-const usersPollMs = 5;
 
 export class ShardMessages {
   readonly #options: ShardMessagesOptions;
   readonly #pool = new ConnectionPool();
   readonly #recent = new MessageQueue(recentLimits);
   #outboxes = new Map<ShardId, Outbox>();
+  /** The shards whose next messages wait for a change of the users. */
+  readonly #awaitingUsers = new Set<ShardId>();
   /** The term for which this node has filled the outboxes; 0 while it does not lead. */
   #term = 0;
   #last: Position = { index: 0, ordinal: 0 };
@@ -73,10 +74,11 @@ export class ShardMessages {
     this.#pool.close();
   }
 
-  /** To be called after entries have been applied, and periodically. */
+  /** To be called after entries have been applied, when another shard has got definitions, and periodically. */
   tick(): void {
     this.#usersDigest = this.#options.member.replica.stateMachine.keyspace.editions?.usersDigest ?? 0;
     this.#followLeadership();
+    if (this.#awaitingUsers.size > 0) this.#resumeAwaiting();
     if (!this.#isHolding) return;
     this.#isHolding = false;
     this.#options.offerHeld();
@@ -160,9 +162,16 @@ export class ShardMessages {
     }
   }
 
+  #resumeAwaiting(): void {
+    const shardIds = [...this.#awaitingUsers];
+    this.#awaitingUsers.clear();
+    for (const id of shardIds) this.#send(id);
+  }
+
   #send(id: ShardId): void {
-    const { calls, clock, config, definitions, member } = this.#options;
-    const { shard } = member.replica.stateMachine.keyspace;
+    const { calls, clock, definitions, member } = this.#options;
+    const { keyspace } = member.replica.stateMachine;
+    const { shard } = keyspace;
     const outbox = this.#outboxes.get(id);
     const nodes = shard?.remoteShards.get(id)?.nodes;
     if (outbox === undefined || outbox.messages.all.length === 0 || shard === null || nodes === undefined)
@@ -170,11 +179,11 @@ export class ShardMessages {
     const sent = outbox.messages.oldest(entryLimits);
     // The other shard may have yet to run its part of the transaction that has changed users and then published.
     const isEarly = sent.some(({ usersRevision }) => definitions.lacksChanges(id, usersRevision));
-    if (
-      isEarly &&
-      clock.monotonicMs() - (outbox.calledMs ??= clock.monotonicMs()) < config.get("election-timeout")
-    )
-      return void clock.after(usersPollMs, () => this.#send(id));
+    if (isEarly && rulesAt(levelOfShard(keyspace, id)).pushesRestrictions) {
+      outbox.calledMs ??= clock.monotonicMs();
+      // A former leader does not hear when the users have arrived. The next one sends the messages again.
+      return void (this.#term === 0 ? this.#outboxes.delete(id) : this.#awaitingUsers.add(id));
+    }
     const { isNumbered } = sent[0]!;
     const { index, ordinal } = outbox.messages.dropped.get(id) ??
       outbox.droppedBefore ?? { index: 0, ordinal: 0 };

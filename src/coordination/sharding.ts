@@ -135,7 +135,13 @@ export class Sharding {
       keyspace: () => member.replica.stateMachine.keyspace,
       offerHeld,
     });
-    this.definitions = new DefinitionGossip({ ...shared, synced: () => this.#migrations.tick() });
+    this.definitions = new DefinitionGossip({
+      ...shared,
+      synced: () => {
+        this.#migrations.tick();
+        this.#messages.tick();
+      },
+    });
     this.#migrations = new OutgoingMigrations({
       ...shared,
       isInformed: (id) => this.definitions.isInformed(id),

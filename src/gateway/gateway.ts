@@ -321,6 +321,11 @@ export class Gateway implements Forwarder {
     return hasRemoteShards(this.keyspace.shard);
   }
 
+  afterOwnParts(done: (haveRun: boolean) => void): boolean {
+    this.crossShard?.messages.afterOwnParts(done);
+    return this.crossShard !== null;
+  }
+
   afterPrepared(done: () => void): boolean {
     this.crossShard?.messages.afterPrepared(done);
     return this.crossShard !== null;

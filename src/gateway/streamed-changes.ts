@@ -21,7 +21,7 @@ export interface StreamedChangesOptions extends Pick<
   "advanced" | "clock" | "config" | "counted"
 > {
   readonly links: () => ClusterLinks;
-  readonly afterPrepared: ClusterPort["afterPrepared"];
+  readonly afterOwnParts: ClusterPort["afterOwnParts"];
   readonly clients: MessagingClients;
 }
 
@@ -114,13 +114,14 @@ export class StreamedChanges implements MessageSource {
   }
 
   #newStream(watch: ShardWatch, kinds: FollowedKinds): ShardStream {
-    const { advanced, afterPrepared, clients, clock, config, links } = this.#options;
+    const { advanced, afterOwnParts, clients, clock, config, links } = this.#options;
     // Keys may migrate to the new shard before its changes are received.
     this.#messaging.tracking.changesMissed();
     return new ShardStream(watch, kinds, {
       advanced,
       // The home may have yet to run its part of the transaction that has changed the users.
-      catchUp: (done) => afterPrepared(() => this.#catchUp(done)) || this.#catchUp(done),
+      catchUp: (done) =>
+        afterOwnParts((haveRun) => (haveRun ? this.#catchUp(done) : done(false))) || this.#catchUp(done),
       usersDiffer: () => {
         const digest = watch.state?.usersDigest;
         const areBothTold = digest !== undefined && links().home?.state?.usersDigest !== undefined;

@@ -390,6 +390,11 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
     return member !== null && member.limits.eviction.wait(member.replica.stateMachine.appliedIndex, done);
   }
 
+  afterOwnParts(done: (haveRun: boolean) => void): boolean {
+    this.crossShard?.messages.afterOwnParts(done);
+    return this.crossShard !== null;
+  }
+
   afterPrepared(done: () => void): boolean {
     this.crossShard?.messages.afterPrepared(done);
     return this.crossShard !== null;

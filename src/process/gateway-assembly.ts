@@ -112,7 +112,7 @@ export class GatewayAssembly {
           config,
           clients,
           links: () => this.gateway.links,
-          afterPrepared: (done) => this.gateway.afterPrepared(done),
+          afterOwnParts: (done) => this.gateway.afterOwnParts(done),
           advanced: (link, index) => this.gateway.proxy.advance(link, index),
           counted: (texts) => {
             addInnerCounts(this.server.statistics, commands, texts);

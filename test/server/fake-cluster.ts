@@ -238,6 +238,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
     );
   }
 
+  afterOwnParts(): boolean {
+    return false;
+  }
+
   afterPrepared(): boolean {
     return false;
   }

@@ -84,6 +84,14 @@ export class MessageWaits {
     });
   }
 
+  /** As `ClusterPort.afterOwnParts`. */
+  afterOwnParts(done: (haveRun: boolean) => void): void {
+    const { calls, clock, config, keyspace } = this.#options;
+    const untilMs = clock.monotonicMs() + config.get("election-timeout");
+    const call = { shardId: keyspace().shard?.id ?? "", args: wholeReadArgs(), isRepeatable: true, untilMs };
+    calls.ask({ ...call, abortAtMs: untilMs }, ({ kind }) => done(kind === "done"));
+  }
+
   #ask(shardId: ShardId, args: readonly string[], done: (outcome: CallOutcome) => void): void {
     this.#options.calls.ask({ shardId, args, isRepeatable: true }, done);
   }

@@ -98,6 +98,8 @@ export interface ClusterPort {
   afterRelay(shardId: string, index: number | null, done: () => void): boolean;
   /** Waits until the shards have finished the cross-shard transactions that they have prepared. The result is as for `catchUp`. */
   afterPrepared(done: () => void): boolean;
+  /** The same for the own shard alone. `haveRun` is false if that is not certain after `election-timeout`. */
+  afterOwnParts(done: (haveRun: boolean) => void): boolean;
   /** On a leader: waits for the eviction that the applied writes have made due. The result is as for `catchUp`. */
   afterEviction(done: () => void): boolean;
   /** Whether cluster-wide options are replicated: this node is a member, and all members support that. See settings.ts. */

@@ -17,7 +17,7 @@ export interface ChangePollersOptions {
   readonly config: Config;
   readonly cluster: Pick<
     ClusterPort,
-    "afterPrepared" | "catchUp" | "hasShards" | "keyspace" | "leading" | "nodeId" | "shards"
+    "afterOwnParts" | "catchUp" | "hasShards" | "keyspace" | "leading" | "nodeId" | "shards"
   >;
   readonly followerMode: () => FollowerMode;
   readonly isWanted: () => boolean;
@@ -227,7 +227,7 @@ export class ChangePollers {
     if (digest === cluster.keyspace?.editions?.usersDigest) return done(true);
     const catchUp = (): void => void (cluster.catchUp(done) || done(cluster.leading));
     // This shard may have yet to run its part of the transaction that has changed the users.
-    if (!cluster.afterPrepared(catchUp)) catchUp();
+    if (!cluster.afterOwnParts((haveRun) => (haveRun ? catchUp() : done(false)))) catchUp();
   }
 
   #isPatient({ startedMs }: Reader): boolean {

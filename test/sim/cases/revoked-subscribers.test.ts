@@ -111,9 +111,14 @@ test("a gateway that reconnects does not deliver a message from the time when th
   expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([["[message, news, before]"], ["lost"]]);
 });
 
-test.each([1, 2])(
-  "a cross-shard transaction with a late part does not deliver to a user that it has changed (seed %d)",
-  (seed) => {
+test.each([
+  [1, 200],
+  [2, 700],
+  [1, 4000],
+  [2, 4000],
+])(
+  "a cross-shard transaction with a late part does not deliver to a user that it has changed (seed %d, %d ms)",
+  (seed, lateMs) => {
     const world = new GatewayWorld({ seed, settings, shards: 2 }).form();
     world.migrate("k", 1);
     const { shards, whole } = world;
@@ -132,6 +137,7 @@ test.each([1, 2])(
       coordinator.freeze();
       whole.run(200);
       expect(new Set(digests()).size).toBe(2);
+      whole.run(lateMs - 200);
       coordinator.resume();
       expect(admin.ask().join()).not.toContain("-");
       whole.run(1000);

@@ -215,7 +215,7 @@ export class ShardQueues {
     const places = this.#places;
     const lastWrite = places.findLastIndex(({ answer, request }) => answer !== null && request.isWrite);
     // The command was on its way when those behind it were refused.
-    const failure = places[lastWrite]?.answer === earlierCommandFailed ? earlierCommandFailed : null;
+    const failure = [earlierCommandFailed, noAuth].find((each) => each === places[lastWrite]?.answer);
     const unsent: ShardPlace[] = [];
     for (const [at, place] of places.entries()) {
       if (place.isReturned && at < lastWrite) place.answer = failure ?? place.refusal ?? notServed;

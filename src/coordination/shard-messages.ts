@@ -28,7 +28,7 @@ interface Message extends Position {
   readonly text: string;
   readonly targets: readonly ShardId[];
   readonly isNumbered: boolean;
-  /** If users were changed just before it: the `DefinitionVersions.revision` then. Otherwise 0. */
+  /** A `DefinitionVersions.revision` that includes all changes of users before it. */
   readonly usersRevision: number;
 }
 
@@ -62,8 +62,8 @@ export class ShardMessages {
   #term = 0;
   #last: Position = { index: 0, ordinal: 0 };
   #isHolding = false;
-  /** `DefinitionVersions.usersDigest` at the last `tick`. */
-  #usersDigest = 0;
+  /** The users at the newest message, and the revision at the first message since they last changed. */
+  #users = { digest: 0, revision: 0 };
 
   constructor(options: ShardMessagesOptions) {
     this.#options = options;
@@ -76,7 +76,6 @@ export class ShardMessages {
 
   /** To be called after entries have been applied, when another shard has got definitions, and periodically. */
   tick(): void {
-    this.#usersDigest = this.#options.member.replica.stateMachine.keyspace.editions?.usersDigest ?? 0;
     this.#followLeadership();
     if (this.#awaitingUsers.size > 0) this.#resumeAwaiting();
     if (!this.#isHolding) return;
@@ -92,13 +91,15 @@ export class ShardMessages {
     this.#last = { index, ordinal: index === this.#last.index ? this.#last.ordinal + 1 : 1 };
     const isNumbered = rulesAt(levelOfAllShards(keyspace)).numbersMessages;
     const { editions } = keyspace;
+    if (editions !== null && editions.usersDigest !== this.#users.digest)
+      this.#users = { digest: editions.usersDigest, revision: editions.revision };
     const message = {
       ...this.#last,
       channel,
       text,
       targets: [...keyspace.shard.remoteShards.keys()],
       isNumbered,
-      usersRevision: editions === null || editions.usersDigest === this.#usersDigest ? 0 : editions.revision,
+      usersRevision: this.#users.revision,
     };
     if (isNumbered) this.#recent.push(message);
     if (this.#term !== 0) this.#post(message, this.#recent.dropped);
@@ -177,7 +178,7 @@ export class ShardMessages {
     if (outbox === undefined || outbox.messages.all.length === 0 || shard === null || nodes === undefined)
       return void this.#outboxes.delete(id);
     const sent = outbox.messages.oldest(entryLimits);
-    // The other shard may have yet to run its part of the transaction that has changed users and then published.
+    // The other shard may have yet to run its part of the transaction that has changed the users.
     const isEarly = sent.some(({ usersRevision }) => definitions.lacksChanges(id, usersRevision));
     if (isEarly && rulesAt(levelOfShard(keyspace, id)).pushesRestrictions) {
       outbox.calledMs ??= clock.monotonicMs();

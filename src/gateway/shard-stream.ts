@@ -70,12 +70,12 @@ export class ShardStream {
     return this.#lacking.has(this.watch.link);
   }
 
-  /** Ends the stream. Its subscribers cannot continue at another shard. */
-  stop(): void {
+  /** Ends the stream. The subscribers of a home cannot continue at another shard. The held pushes of a removed shard are still delivered. */
+  stop(isRemoved: boolean): void {
     this.#stopMessages();
     this.#stopKeys();
     this.#counts?.cancel();
-    this.pushes.drop();
+    if (!isRemoved) this.pushes.drop();
     if (this.kinds === "all") this.#options.disconnect(() => true);
   }
 

@@ -66,7 +66,8 @@ export class StreamedChanges implements MessageSource {
         this.#newStream(watch, kinds)
       );
     });
-    for (const stream of before) if (!this.streams.includes(stream)) stream.stop();
+    for (const stream of before)
+      if (!this.streams.includes(stream)) stream.stop(!watches.has(stream.watch.id));
     for (const stream of this.streams) stream.update(isTick);
     if (watches.size > 1) this.#followUsers(home?.state?.usersDigest);
     if (!this.#hasGap) for (const done of this.#behindGap.splice(0)) this.#options.clock.endOfTurn(done);

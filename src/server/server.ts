@@ -429,9 +429,7 @@ export class Server implements ServerPort, ClientHost {
 
   #accessChanged(): void {
     for (const client of [...this.#clients.values()]) {
-      const { access } = client;
-      if (access.follow())
-        client.loseChannels((kind, name) => !access.allowsChannel(name, kind === "pattern"));
+      if (client.access.follow()) client.checkChannels();
       // It may be the one that did it, and is owed an answer.
       else if (client.outputBytes > 0 || client.wait.isForWrite) client.dismiss();
       else client.connection.close();

@@ -93,12 +93,12 @@ export class Transaction {
 
   /** Whether the leader's reply to EXEC is all that the client gets, and nothing of the connection depends on it. */
   get isSelfContained(): boolean {
-    return !this.isDoomed && !this.isWatching && this.queued.length > 0 && !this.hasLocalCommands;
+    return !this.isDoomed && !this.isWatching && this.queued.length > 0 && !this.concernsConnection;
   }
 
-  /** O(queued commands). */
-  get hasLocalCommands(): boolean {
-    return this.queued.some(({ command }) => command.scope !== "data");
+  /** It has a local command, or changes definitions and so perhaps the client's own user. O(queued commands). */
+  get concernsConnection(): boolean {
+    return this.queued.some(({ command }) => command.scope !== "data" || command.changesDefinitions === true);
   }
 
   /** A key watched twice keeps the token of the first time. */

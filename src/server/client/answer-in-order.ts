@@ -22,7 +22,7 @@ export function answerInOrder(
   const goOn = (): void => {
     while (at < count) {
       const local = locals[localsRun];
-      if (local?.at === at && !hasCaughtUp && needsCatchUp(client.context, local.command, local.args)) {
+      if (local?.at === at && !hasCaughtUp && needsNewestState(client, local)) {
         hasCaughtUp = true;
         if (waitsForCatchUp(client) && client.afterAnswer(goOn)) return;
       }
@@ -38,7 +38,13 @@ export function answerInOrder(
   goOn();
 }
 
-/** The transaction itself may have changed users, on the leader. */
+/** The transaction itself may have changed users or published, on the leader. */
+function needsNewestState({ context, inbox, wait }: Client, { args, command }: PlacedCommand): boolean {
+  const mayMissMessages =
+    wait.isForWrite && inbox.subscriber.isActive && command.changesSubscriptions !== undefined;
+  return mayMissMessages || needsCatchUp(context, command, args);
+}
+
 function waitsForCatchUp(client: Client): boolean {
   let later: LaterReply | null = null;
   const isWaiting = client.context.cluster.catchUp(() => later?.answer(() => undefined));
@@ -49,6 +55,8 @@ function waitsForCatchUp(client: Client): boolean {
 /** What its client may do can have changed since the command was queued. */
 function runPlaced(client: Client, { command, args }: PlacedCommand): void {
   const { access, context } = client;
+  // The messages and losses of channels that the transaction has caused concern the subscriptions as they were.
+  if (command.changesSubscriptions !== undefined) client.inbox.sendPosted();
   const found = access.isUnrestricted ? null : context.commands.lookup(args);
   const refusal = found?.kind === "command" ? access.refusalAtExec(found, args) : null;
   if (refusal === null) client.runLocal(command, args);

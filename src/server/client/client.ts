@@ -209,6 +209,12 @@ export class Client implements ClientPort, QueueOwner, Requester {
     if (this.inbox.subscriber.hasMuted && !this.wait.isForWrite) this.dismiss();
   }
 
+  /** Applies the user's current permissions to the subscriptions. During its own write they may be newer than the messages that it has got. */
+  checkChannels(): void {
+    if (this.wait.isForWrite || !this.inbox.subscriber.isActive) return;
+    this.loseChannels((kind, name) => !this.access.allowsChannel(name, kind === "pattern"));
+  }
+
   answerLater(): LaterReply {
     this.wait.isForLater = true;
     let answered = false;
@@ -222,7 +228,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
         goOn?.();
         if (this.wait.isForWrite && this.mayWait && !this.wait.isForLater) {
           this.wait.isForWrite = false;
-          if (this.inbox.subscriber.hasMuted) this.dismiss();
+          this.checkChannels();
         }
         this.#host.flushLater(this.connection);
         this.#host.processLater(this.connection);

@@ -318,6 +318,11 @@ export class Inbox implements InboxPort, TrackingClient {
     });
   }
 
+  /** As `Messaging.send`. Within the reply of a transaction, its own messages are held. */
+  sendPosted(): void {
+    this.#messaging.send();
+  }
+
   /** Sends the invalidations for its prefixes now, and not with the rest of the turn's. */
   sendBroadcasts(): void {
     if (this.tracking?.isBroadcast === true) this.#messaging.tracking.broadcast();

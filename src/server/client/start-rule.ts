@@ -27,7 +27,7 @@ export function mayStart(client: Client, found: FoundCommand | LookupError, isGa
   const { command } = found;
   if (command.controlsTransaction !== true) return transaction.isOpen || command.inPipeline !== undefined;
   // Neither the end of a watch nor a queued local command can be undone when an earlier request comes back.
-  if (transaction.isWatching || (command === exec && transaction.hasLocalCommands)) return false;
+  if (transaction.isWatching || (command === exec && transaction.concernsConnection)) return false;
   return command.inPipeline !== undefined;
 }
 

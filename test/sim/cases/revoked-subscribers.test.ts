@@ -1,6 +1,7 @@
 // A subscriber gets no message that is published after its user has lost the channel, whichever way the message takes.
 
 import { expect, test } from "bun:test";
+import { keySlot } from "../../../src/base/key-slot.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { Talk } from "./talk.ts";
@@ -132,11 +133,14 @@ test.each([
       const subscribers = hosts.flatMap((host) =>
         channels.map((channel) => subscriberOn(world, host, channel)),
       );
+      const [before] = digests();
       admin.send("MULTI", change, "SET j v", "SET k v", "PUBLISH news secret", "EXEC");
       for (let left = 10_000; left > 0 && new Set(digests()).size === 1; left--) whole.run(0.02);
       coordinator.freeze();
       whole.run(200);
       expect(new Set(digests()).size).toBe(2);
+      const ahead = shards.find((_, at) => digests()[at] !== before);
+      world.talk(ahead.leader).send("PUBLISH news later");
       whole.run(lateMs - 200);
       coordinator.resume();
       expect(admin.ask().join()).not.toContain("-");
@@ -226,4 +230,54 @@ test.each([
   [changes[1], "1"],
 ])("with several shards, the user's own %s is answered before the connection closes", (change, reply) => {
   expect(onEveryHost(2, (subscriber) => subscriber.ask(change))).toEqual([[reply, [], "lost"]]);
+});
+
+test.each([1, 2])("with %d shards, a transaction that deletes its own user is answered", (shards) => {
+  const results = onEveryHost(shards, (subscriber) => subscriber.ask("MULTI", "SET k v", changes[1], "EXEC"));
+  expect(results).toEqual([["[OK, 1]", [], "lost"]]);
+});
+
+test.each([1, 2])("with %d shards, a transaction may subscribe again after a loss and a grant", (shards) => {
+  const results = onEveryHost(shards, (subscriber) =>
+    subscriber.ask("MULTI", `UNSUBSCRIBE ${secret}`, keepsOther, allowed, `SUBSCRIBE ${secret}`, "EXEC"),
+  );
+  expect(results).toEqual([[expect.stringContaining("OK, OK"), [], "PONG"]]);
+});
+
+test.each([
+  [1, "PING"],
+  [2, "PING"],
+  [1, `ACL SETUSER u resetchannels &${secret}`],
+  [2, `ACL SETUSER u resetchannels &${secret}`],
+])("with %d shards, a transaction gets its own message before UNSUBSCRIBE and %s", (shards, last) => {
+  const results = onEveryHost(shards, (subscriber) =>
+    subscriber.ask("MULTI", "PUBLISH other own", "UNSUBSCRIBE other", last, "EXEC"),
+  );
+  expect(results).toEqual([[expect.stringMatching(/^\[1, /), ["[message, other, own]"], "PONG"]]);
+});
+
+test("a gateway delivers the notifications that it holds for a shard that is removed meanwhile", () => {
+  const world = new GatewayWorld({
+    settings: { ...settings, "leader-wait-timeout": "60000" },
+    shards: 2,
+    machines: 1,
+  }).form();
+  world.migrate("k", 1);
+  const [first, second] = world.shards;
+  const gateway = world.addGateway();
+  const admin = world.talk(first.leader, allowed);
+  const subscriber = subscriberOn(world, gateway, "__keyspace@0__:k");
+  const heal = world.cut(gateway, first.machines);
+  expect(admin.ask("ACL SETUSER other", "SET k v")).toEqual(["OK", "OK"]);
+  const [id] = admin.ask("CLUSTER MYID");
+  const leaving = world.talk(second.leader);
+  const slot = keySlot("k");
+  expect(leaving.ask(`CLUSTER MIGRATESLOTS SLOTSRANGE ${slot} ${slot} NODE ${id}`)).toEqual(["OK"]);
+  world.whole.run(1000);
+  expect(leaving.ask("CLUSTER RESET")).toEqual(["OK"]);
+  world.whole.run(1000);
+  expect(subscriber.takePushes()).toEqual([]);
+  heal();
+  world.whole.run(4000);
+  expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([notified[0], ["PONG"]]);
 });

@@ -310,6 +310,8 @@ export const ruleLevels = {
   tellsUsersDigest: 20,
   /** A gateway hears among the messages where a user has lost channels. */
   pushesRestrictions: 20,
+  /** Definitions from another shard wait for a lock on the whole shard, in turn with the transactions that want it. */
+  queuesDefinitions: 20,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -149,7 +149,7 @@ export class DefinitionGossip {
   #sendOptions(id: ShardId, sync: SyncState, args: readonly string[]): void {
     const { calls, clock, synced } = this.#options;
     sync.isBusy = true;
-    calls.relay({ shardId: id, args }, (answer, failures) => {
+    calls.relay({ shardId: id, args, isUrgent: true }, (answer, failures) => {
       sync.hasOptions ||= answer !== null || failures.some(isOfOlderBuild);
       clock.after(sync.backoff.pauseAfter(sync.hasOptions), () => {
         sync.isBusy = false;
@@ -166,7 +166,8 @@ export class DefinitionGossip {
     const args = [defineCommand.name, "hear", ...words];
     sync.isBusy = true;
     if (isTooNewFor(keyspace, id, words)) return this.#holdBack(id, sync);
-    this.#options.calls.relay({ shardId: id, args }, (answer, failures) => {
+    // Messages for that shard wait for this call.
+    this.#options.calls.relay({ shardId: id, args, isUrgent: true }, (answer, failures) => {
       const isOlder = failures.some(isOfOlderBuild);
       sync.isOlder = isOlder && answer === null;
       if (answer !== null) Object.assign(sync, { revision, behindMs: null, hasWarned: false });

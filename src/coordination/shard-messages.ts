@@ -28,8 +28,16 @@ interface Message extends Position {
   readonly text: string;
   readonly targets: readonly ShardId[];
   readonly isNumbered: boolean;
-  /** A `DefinitionVersions.revision` that includes all changes of users before it. */
-  readonly usersRevision: number;
+  readonly users: UsersVersion;
+}
+
+/** The users at the time of some messages. */
+interface UsersVersion {
+  readonly digest: number;
+  /** A `DefinitionVersions.revision` that includes them. */
+  readonly revision: number;
+  /** The shards that are known to have got them. */
+  readonly informed: Set<ShardId>;
 }
 
 /** What a leader has yet to send to one shard. */
@@ -62,8 +70,8 @@ export class ShardMessages {
   #term = 0;
   #last: Position = { index: 0, ordinal: 0 };
   #isHolding = false;
-  /** The users at the newest message, and the revision at the first message since they last changed. */
-  #users = { digest: 0, revision: 0 };
+  /** That of the newest message. */
+  #users: UsersVersion = { digest: 0, revision: 0, informed: new Set() };
 
   constructor(options: ShardMessagesOptions) {
     this.#options = options;
@@ -92,14 +100,14 @@ export class ShardMessages {
     const isNumbered = rulesAt(levelOfAllShards(keyspace)).numbersMessages;
     const { editions } = keyspace;
     if (editions !== null && editions.usersDigest !== this.#users.digest)
-      this.#users = { digest: editions.usersDigest, revision: editions.revision };
+      this.#users = { digest: editions.usersDigest, revision: editions.revision, informed: new Set() };
     const message = {
       ...this.#last,
       channel,
       text,
       targets: [...keyspace.shard.remoteShards.keys()],
       isNumbered,
-      usersRevision: this.#users.revision,
+      users: this.#users,
     };
     if (isNumbered) this.#recent.push(message);
     if (this.#term !== 0) this.#post(message, this.#recent.dropped);
@@ -179,8 +187,9 @@ export class ShardMessages {
       return void this.#outboxes.delete(id);
     const sent = outbox.messages.oldest(entryLimits);
     // The other shard may have yet to run its part of the transaction that has changed the users.
-    const isEarly = sent.some(({ usersRevision }) => definitions.lacksChanges(id, usersRevision));
-    if (isEarly && rulesAt(levelOfShard(keyspace, id)).pushesRestrictions) {
+    const { users } = sent.at(-1)!;
+    if (!definitions.lacksChanges(id, users.revision)) users.informed.add(id);
+    if (!users.informed.has(id) && rulesAt(levelOfShard(keyspace, id)).pushesRestrictions) {
       outbox.calledMs ??= clock.monotonicMs();
       // A former leader does not hear when the users have arrived. The next one sends the messages again.
       return void (this.#term === 0 ? this.#outboxes.delete(id) : this.#awaitingUsers.add(id));

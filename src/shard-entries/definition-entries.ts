@@ -51,6 +51,11 @@ export const defineCommand = dataCommand({
   complexity: "O(N) with N users and libraries",
   level: sharedDefinitionsLevel,
   syntax: "word [argument...]",
+  // The empty name conflicts with a lock on the whole shard, and with almost no other.
+  footprint: ([, word], rules) => ({
+    keys: word === "hear" && rules.queuesDefinitions ? [""] : [],
+    isWhole: false,
+  }),
   run(context, [, word, ...rest]) {
     const { keyspace, reply } = context;
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);

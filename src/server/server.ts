@@ -431,7 +431,8 @@ export class Server implements ServerPort, ClientHost {
     for (const client of [...this.#clients.values()]) {
       if (client.access.follow()) client.checkChannels();
       // It may be the one that did it, and is owed an answer.
-      else if (client.outputBytes > 0 || client.wait.isForWrite) client.dismiss();
+      else if (client.wait.isForWrite) client.closeAfterReplies();
+      else if (client.outputBytes > 0) client.dismiss();
       else client.connection.close();
     }
   }

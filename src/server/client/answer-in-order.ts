@@ -22,11 +22,15 @@ export function answerInOrder(
   const goOn = (): void => {
     while (at < count) {
       const local = locals[localsRun];
-      if (local?.at === at && !hasCaughtUp && needsNewestState(client, local)) {
-        hasCaughtUp = true;
-        if (waitsForCatchUp(client) && client.afterAnswer(goOn)) return;
-      }
       if (local?.at === at) {
+        // The messages and losses of channels that earlier commands have caused concern the subscriptions as they were.
+        const followsMessages = at > localsRun && local.command.changesSubscriptions !== undefined;
+        const mayMissMessages = followsMessages && client.wait.isForWrite && client.inbox.subscriber.isActive;
+        if (!hasCaughtUp && (mayMissMessages || needsCatchUp(client.context, local.command, local.args))) {
+          hasCaughtUp = true;
+          if (waitsForCatchUp(client) && client.afterAnswer(goOn)) return;
+        }
+        if (followsMessages) client.inbox.sendPosted();
         localsRun++;
         runPlaced(client, local);
       } else client.account.passPart(encoded[at - localsRun] as Uint8Array);
@@ -39,12 +43,6 @@ export function answerInOrder(
 }
 
 /** The transaction itself may have changed users or published, on the leader. */
-function needsNewestState({ context, inbox, wait }: Client, { args, command }: PlacedCommand): boolean {
-  const mayMissMessages =
-    wait.isForWrite && inbox.subscriber.isActive && command.changesSubscriptions !== undefined;
-  return mayMissMessages || needsCatchUp(context, command, args);
-}
-
 function waitsForCatchUp(client: Client): boolean {
   let later: LaterReply | null = null;
   const isWaiting = client.context.cluster.catchUp(() => later?.answer(() => undefined));
@@ -55,8 +53,6 @@ function waitsForCatchUp(client: Client): boolean {
 /** What its client may do can have changed since the command was queued. */
 function runPlaced(client: Client, { command, args }: PlacedCommand): void {
   const { access, context } = client;
-  // The messages and losses of channels that the transaction has caused concern the subscriptions as they were.
-  if (command.changesSubscriptions !== undefined) client.inbox.sendPosted();
   const found = access.isUnrestricted ? null : context.commands.lookup(args);
   const refusal = found?.kind === "command" ? access.refusalAtExec(found, args) : null;
   if (refusal === null) client.runLocal(command, args);

@@ -227,6 +227,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
         this.#out.countErrors();
         goOn?.();
         if (this.wait.isForWrite && this.mayWait && !this.wait.isForLater) {
+          if (this.inbox.subscriber.isActive) this.inbox.sendPosted();
           this.wait.isForWrite = false;
           this.checkChannels();
         }

@@ -124,7 +124,10 @@ export class Inbox implements InboxPort, TrackingClient {
     const endedAt = ended === null ? -1 : held.indexOf(ended);
     if (endedAt >= 0) held.splice(endedAt, 1);
     if (!this.#client.mayWait) return;
-    for (const each of held.splice(0, this.#freeCount)) this.#write(each as PushMessage);
+    const free = held.splice(0, this.#freeCount);
+    // After HELLO 2 in the transaction, a client without subscriptions would take a message for its next reply.
+    if (this.protocol === 2 && !this.subscriber.isActive) return;
+    for (const each of free) this.#write(each as PushMessage);
   }
 
   /** How many of the held messages wait for no request. */

@@ -4,17 +4,7 @@ import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { textOf } from "../world/virtual-client.ts";
-import { Talk } from "./talk.ts";
-
-const settings = { standalone: "yes", "election-timeout": "1000", "notify-keyspace-events": "KEA" };
-const allowed = "ACL SETUSER u on >p ~* &* +@all";
-const changes = ["ACL SETUSER u resetchannels", "ACL DELUSER u"];
-
-function subscriberOn(world, host, channel) {
-  const subscriber = new Talk(world.whole, host.name, "HELLO 3 AUTH u p");
-  subscriber.subscribe(channel);
-  return subscriber;
-}
+import { allowed, changes, settings, subscriberOn } from "./channel-user.ts";
 
 test.each(changes)(
   "a message that follows %s in a transaction is not delivered, despite a grant",
@@ -184,78 +174,6 @@ test("a gateway that hears late of earlier grants keeps the subscriber", () => {
   expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([notified[0], ["PONG"]]);
 });
 
-const secret = "__keyspace@0__:secret";
-
-/** What `act` returns for a new subscriber on each node of the first shard, and on a gateway. */
-function onEveryHost(shards, act) {
-  const world = new GatewayWorld({ settings, shards, isWatched: false }).form();
-  const [{ leader, machines }] = world.shards;
-  const admin = world.talk(leader);
-  const results = [...machines, world.addGateway()].map((host) => {
-    admin.ask(allowed);
-    const subscriber = subscriberOn(world, host, secret);
-    subscriber.subscribe("other");
-    const reply = act(subscriber).at(-1);
-    world.whole.run(300);
-    return [
-      reply,
-      subscriber.takePushes().filter((push) => push.startsWith("[message")),
-      subscriber.ask("PING")[0],
-    ];
-  });
-  return [...new Set(results.map((each) => JSON.stringify(each)))].map((each) => JSON.parse(each));
-}
-
-const keepsOther = "ACL SETUSER u resetchannels &other";
-
-test.each([1, 2])("with %d shards, a transaction may unsubscribe and then give up the channel", (shards) => {
-  const results = onEveryHost(shards, (subscriber) =>
-    subscriber.ask("MULTI", "SET k v", `UNSUBSCRIBE ${secret}`, keepsOther, "EXEC"),
-  );
-  expect(results).toEqual([[`[OK, [unsubscribe, ${secret}, 1], OK]`, [], "PONG"]]);
-});
-
-test.each([1, 2])(
-  "with %d shards, a transaction that keeps a lost channel is answered and closed",
-  (shards) => {
-    const results = onEveryHost(shards, (subscriber) =>
-      subscriber.ask("MULTI", "UNSUBSCRIBE other", keepsOther, "SET secret v", allowed, "EXEC"),
-    );
-    expect(results).toEqual([[expect.stringMatching(/OK\]$/), [], "lost"]]);
-  },
-);
-
-test.each([
-  [changes[0], "OK"],
-  [changes[1], "1"],
-])("with several shards, the user's own %s is answered before the connection closes", (change, reply) => {
-  expect(onEveryHost(2, (subscriber) => subscriber.ask(change))).toEqual([[reply, [], "lost"]]);
-});
-
-test.each([1, 2])("with %d shards, a transaction that deletes its own user is answered", (shards) => {
-  const results = onEveryHost(shards, (subscriber) => subscriber.ask("MULTI", "SET k v", changes[1], "EXEC"));
-  expect(results).toEqual([["[OK, 1]", [], "lost"]]);
-});
-
-test.each([1, 2])("with %d shards, a transaction may subscribe again after a loss and a grant", (shards) => {
-  const results = onEveryHost(shards, (subscriber) =>
-    subscriber.ask("MULTI", `UNSUBSCRIBE ${secret}`, keepsOther, allowed, `SUBSCRIBE ${secret}`, "EXEC"),
-  );
-  expect(results).toEqual([[expect.stringContaining("OK, OK"), [], "PONG"]]);
-});
-
-test.each([
-  [1, "PING"],
-  [2, "PING"],
-  [1, `ACL SETUSER u resetchannels &${secret}`],
-  [2, `ACL SETUSER u resetchannels &${secret}`],
-])("with %d shards, a transaction gets its own message before UNSUBSCRIBE and %s", (shards, last) => {
-  const results = onEveryHost(shards, (subscriber) =>
-    subscriber.ask("MULTI", "PUBLISH other own", "UNSUBSCRIBE other", last, "EXEC"),
-  );
-  expect(results).toEqual([[expect.stringMatching(/^\[1, /), ["[message, other, own]"], "PONG"]]);
-});
-
 test("a gateway delivers the notifications that it holds for a shard that is removed meanwhile", () => {
   const world = new GatewayWorld({
     settings: { ...settings, "leader-wait-timeout": "60000" },
@@ -280,4 +198,50 @@ test("a gateway delivers the notifications that it holds for a shard that is rem
   heal();
   world.whole.run(4000);
   expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([notified[0], ["PONG"]]);
+});
+
+/** How long a message to the second shard takes after a change of users on the first. */
+function relayMsAfter(world, subscriber) {
+  const { shards, whole } = world;
+  const [admin, publisher] = [world.talk(shards[0].leader), world.talk(shards[0].leader)];
+  const startMs = whole.time.nowMs;
+  admin.send("ACL SETUSER other resetchannels &new");
+  whole.run(20);
+  publisher.send("PUBLISH news x");
+  while (subscriber.takePushes().length === 0 && whole.time.nowMs < startMs + 20_000) whole.run(5);
+  return whole.time.nowMs - startMs;
+}
+
+test("transactions that keep locking the other shard do not hold up the messages behind a change of users", () => {
+  const world = new GatewayWorld({ settings, shards: 2, machines: 1, isWatched: false }).form();
+  world.migrate("k", 1);
+  const { leader } = world.shards[1];
+  world.talk(leader, allowed);
+  const subscriber = subscriberOn(world, leader, "news");
+  for (const locker of [0, 1, 0, 1, 0, 1].map((at) => world.talk(world.shards[at].leader)))
+    for (let count = 0; count < 300; count++) locker.send("MULTI", "SET j v", "DBSIZE", "EXEC");
+  world.whole.run(20);
+  expect(relayMsAfter(world, subscriber)).toBeLessThan(100);
+});
+
+test("the messages behind a change of users pass a leader that is cut off", () => {
+  const world = new GatewayWorld({
+    settings: { ...settings, "proxy-response-timeout": "10000" },
+    shards: 2,
+  }).form();
+  const { leader, machines } = world.shards[1];
+  world.talk(world.shards[0].leader, allowed);
+  const subscriber = subscriberOn(
+    world,
+    machines.find((each) => each !== leader),
+    "news",
+  );
+  world.talk(world.shards[0].leader).send("ACL SETUSER earlier");
+  const { editions } = leader.process.node.keyspace;
+  while (editions.of("user", "earlier") === undefined) world.whole.run(0.02);
+  world.cut(
+    leader,
+    world.whole.running.filter((each) => each !== leader),
+  );
+  expect(relayMsAfter(world, subscriber)).toBeLessThan(6000);
 });

@@ -1,0 +1,101 @@
+// A subscriber changes its own user or its subscriptions, alone or in a transaction. It gets its reply, and the messages from before.
+
+import { expect, test } from "bun:test";
+import { GatewayWorld } from "../gateways/gateway-world.ts";
+import { allowed, changes, settings, subscriberOn } from "./channel-user.ts";
+
+const secret = "__keyspace@0__:secret";
+
+/** What `act` returns for a new subscriber on each node of the first shard, and on a gateway. */
+function onEveryHost(shards, act) {
+  const world = new GatewayWorld({ settings, shards, isWatched: false }).form();
+  const [{ leader, machines }] = world.shards;
+  const admin = world.talk(leader);
+  const results = [...machines, world.addGateway()].map((host) => {
+    admin.ask(allowed);
+    const subscriber = subscriberOn(world, host, secret);
+    subscriber.subscribe("other");
+    const reply = act(subscriber).at(-1);
+    world.whole.run(300);
+    return [
+      reply,
+      subscriber.takePushes().filter((push) => push.startsWith("[message")),
+      subscriber.ask("PING")[0],
+    ];
+  });
+  return [...new Set(results.map((each) => JSON.stringify(each)))].map((each) => JSON.parse(each));
+}
+
+const keepsOther = "ACL SETUSER u resetchannels &other";
+
+test.each([1, 2])("with %d shards, a transaction may unsubscribe and then give up the channel", (shards) => {
+  const results = onEveryHost(shards, (subscriber) =>
+    subscriber.ask("MULTI", "SET k v", `UNSUBSCRIBE ${secret}`, keepsOther, "EXEC"),
+  );
+  expect(results).toEqual([[`[OK, [unsubscribe, ${secret}, 1], OK]`, [], "PONG"]]);
+});
+
+test.each([1, 2])(
+  "with %d shards, a transaction that keeps a lost channel is answered and closed",
+  (shards) => {
+    const results = onEveryHost(shards, (subscriber) =>
+      subscriber.ask("MULTI", "UNSUBSCRIBE other", keepsOther, "SET secret v", allowed, "EXEC"),
+    );
+    expect(results).toEqual([[expect.stringMatching(/OK\]$/), [], "lost"]]);
+  },
+);
+
+test.each([
+  [changes[0], "OK"],
+  [changes[1], "1"],
+])("with several shards, the user's own %s is answered before the connection closes", (change, reply) => {
+  expect(onEveryHost(2, (subscriber) => subscriber.ask(change))).toEqual([[reply, [], "lost"]]);
+});
+
+test.each([1, 2])("with %d shards, a transaction that deletes its own user is answered", (shards) => {
+  const results = onEveryHost(shards, (subscriber) => subscriber.ask("MULTI", "SET k v", changes[1], "EXEC"));
+  expect(results).toEqual([["[OK, 1]", [], "lost"]]);
+});
+
+test.each([1, 2])("with %d shards, a transaction may subscribe again after a loss and a grant", (shards) => {
+  const results = onEveryHost(shards, (subscriber) =>
+    subscriber.ask("MULTI", `UNSUBSCRIBE ${secret}`, keepsOther, allowed, `SUBSCRIBE ${secret}`, "EXEC"),
+  );
+  expect(results).toEqual([[expect.stringContaining("OK, OK"), [], "PONG"]]);
+});
+
+test.each([
+  [1, "PING"],
+  [2, "PING"],
+  [1, `ACL SETUSER u resetchannels &${secret}`],
+  [2, `ACL SETUSER u resetchannels &${secret}`],
+])("with %d shards, a transaction gets its own message before UNSUBSCRIBE and %s", (shards, last) => {
+  const results = onEveryHost(shards, (subscriber) =>
+    subscriber.ask("MULTI", "PUBLISH other own", "UNSUBSCRIBE other", last, "EXEC"),
+  );
+  expect(results).toEqual([[expect.stringMatching(/^\[1, /), ["[message, other, own]"], "PONG"]]);
+});
+
+test("on a leader, a transaction gets the message that it has published before it deletes its own user", () => {
+  const world = new GatewayWorld({ settings, isWatched: false }).form();
+  const [{ leader }] = world.shards;
+  world.talk(leader, allowed);
+  const subscriber = subscriberOn(world, leader, "news");
+  expect(subscriber.ask("MULTI", "PUBLISH news own", changes[1], "EXEC").at(-1)).toBe("[1, 1]");
+  expect([subscriber.ask("PING"), subscriber.takePushes()]).toEqual([["lost"], ["[message, news, own]"]]);
+});
+
+test("a transaction that unsubscribes and changes to RESP2 leaves no message before the next reply", () => {
+  const results = onEveryHost(1, (subscriber) =>
+    subscriber.ask(
+      "MULTI",
+      "SET secret v",
+      "UNSUBSCRIBE other",
+      `UNSUBSCRIBE ${secret}`,
+      "HELLO 2",
+      "EXEC",
+      "ECHO next",
+    ),
+  );
+  expect(results.map((each) => [each[0], each[2]])).toEqual(results.map(() => ["next", "PONG"]));
+});

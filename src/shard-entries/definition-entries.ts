@@ -51,11 +51,11 @@ export const defineCommand = dataCommand({
   complexity: "O(N) with N users and libraries",
   level: sharedDefinitionsLevel,
   syntax: "word [argument...]",
-  // The empty name conflicts with a lock on the whole shard, and with almost no other.
-  footprint: ([, word], rules) => ({
-    keys: word === "hear" && rules.queuesDefinitions ? [""] : [],
-    isWhole: false,
-  }),
+  // The empty name conflicts with a lock on the whole shard, and with almost no other. Feeds alone pass that lock.
+  footprint([, word, ...rest], { queuesDefinitions }) {
+    const told = word === "hear" && queuesDefinitions ? gossipedIn(splitPins(rest).rows) : null;
+    return { keys: told?.some(({ kind }) => kind !== "feed") === true ? [""] : [], isWhole: false };
+  },
   run(context, [, word, ...rest]) {
     const { keyspace, reply } = context;
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);

@@ -126,7 +126,7 @@ export class Inbox implements InboxPort, TrackingClient {
     if (!this.#client.mayWait) return;
     const free = held.splice(0, this.#freeCount);
     // After HELLO 2 in the transaction, a client without subscriptions would take a message for its next reply.
-    if (this.protocol === 2 && !this.subscriber.isActive) return;
+    if (this.protocol === 2 && !this.isRestricted) return;
     for (const each of free) this.#write(each as PushMessage);
   }
 

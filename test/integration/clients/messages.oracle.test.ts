@@ -163,6 +163,10 @@ const conversations: Readonly<Record<string, readonly Step[]>> = {
     ["d", "MULTI", "SUBSCRIBE two", "EXEC", "GET k", "UNSUBSCRIBE", "GET k"],
     ["d", "WATCH k", "UNWATCH", "MULTI", "GET k", "DISCARD"],
   ],
+  "a transaction of a monitor": [
+    ["a", "MONITOR"],
+    ["a", "MULTI", "ECHO inner", "EXEC"],
+  ],
   "what a user may listen to": [
     ["b", "ACL SETUSER bob on nopass ~* &news* +@all"],
     ["a", "AUTH bob x", "SUBSCRIBE news", "SUBSCRIBE other", "PSUBSCRIBE *", "PSUBSCRIBE news*"],

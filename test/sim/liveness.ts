@@ -64,7 +64,7 @@ export class Liveness {
 
   /** Lets time pass until all is at rest; throws when that, or anything on the way, takes too long. */
   run(): Recovery {
-    const { world, swarm, supervisor, workload } = this.#parts;
+    const { world, swarm, supervisor, operator, workload } = this.#parts;
     supervisor.hurry();
     // What it has sent still has to be answered; a calm that is full of load would be most of the work.
     workload.stop();
@@ -75,12 +75,21 @@ export class Liveness {
     const look = (): void => {
       if (writtenAtMs < 0 && isWritten()) writtenAtMs = world.time.nowMs;
     };
-    const connectLimitMs = this.#connectLimitMs;
-    this.#until("all are connected", connectLimitMs, () => (look(), this.#areConnected()));
-    const connectedAtMs = world.time.nowMs;
-    const electionMs = electionTimeouts * swarm.electionTimeoutMs + this.#backoffMs;
-    const writeLimitMs = (): number => electionMs + this.#catchUpMs;
-    this.#until("a write is acknowledged", writeLimitMs, () => (look(), writtenAtMs >= 0));
+    let connectedAtMs: number;
+    do {
+      this.#until("all are connected", this.#connectLimitMs, () => (look(), this.#areConnected()));
+      connectedAtMs = world.time.nowMs;
+      const electionMs = electionTimeouts * swarm.electionTimeoutMs + this.#backoffMs;
+      const writeLimitMs = (): number => electionMs + this.#catchUpMs;
+      // To replace a node with a corrupt disk, the operator stops it. That is one more fault, which may take the majority away.
+      const connected = this.#members();
+      const hasStoppedOne = (): boolean => connected.some((machine) => operator.keepsDown(machine));
+      this.#until(
+        "a write is acknowledged",
+        writeLimitMs,
+        () => (look(), writtenAtMs >= 0 || hasStoppedOne()),
+      );
+    } while (writtenAtMs < 0);
     probe.stop();
     this.#until("every client has its answers", restLimitMs, () => workload.openCount === 0);
     this.#until("all is at rest", restLimitMs, () => this.#isAtRest());

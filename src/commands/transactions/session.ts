@@ -77,13 +77,13 @@ export function namesExec(args: readonly string[]): boolean {
 function answerExec({ client }: LocalContext, encoded: Uint8Array): void {
   const { transaction } = client;
   const locals = transaction.localCommands();
-  const count = transaction.queued.length;
+  const { concernsConnection, queued } = transaction;
   transaction.end();
-  if (locals.length === 0) return client.pass(encoded);
+  if (!concernsConnection) return client.pass(encoded);
   // The answers of the commands that this node runs itself belong between the others.
   const parts = elementsOf(encoded);
   if (parts === null) return client.pass(encoded);
-  client.reply.array(count);
+  client.reply.array(queued.length);
   client.runInOrder(locals, parts);
 }
 

@@ -101,6 +101,13 @@ export class Transaction {
     return this.queued.some(({ command }) => command.scope !== "data" || command.changesDefinitions === true);
   }
 
+  /** It changes the client's subscriptions, or definitions and so perhaps the channels of its user. O(queued commands). */
+  get concernsSubscriptions(): boolean {
+    return this.queued.some(({ command }) =>
+      command.scope === "data" ? command.changesDefinitions : command.changesSubscriptions !== undefined,
+    );
+  }
+
   /** A key watched twice keeps the token of the first time. */
   watch(keys: readonly WatchedKey[]): void {
     for (const watched of keys) {

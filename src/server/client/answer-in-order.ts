@@ -2,6 +2,8 @@
 // others are written by commands that run here, and may take their time.
 
 import type { LaterReply, PlacedCommand } from "../../engine/ports/client-port.ts";
+import type { MessageWait } from "../messaging/messaging.ts";
+import type { PushMessage } from "../messaging/push-message.ts";
 import { needsCatchUp } from "./catch-up-waits.ts";
 import type { Client } from "./client.ts";
 
@@ -15,39 +17,44 @@ export function answerInOrder(
   encoded: readonly Uint8Array[],
   done: () => void,
 ): void {
+  const { inbox } = client;
   const count = locals.length + encoded.length;
   let at = 0;
   let localsRun = 0;
   let hasCaughtUp = false;
+  let ownMessages: ReadonlyMap<number, readonly PushMessage[]> | null = null;
+  /** The messages that were caused after the end of their subscription. */
+  const unwanted = new Set<PushMessage>();
   const goOn = (): void => {
+    ownMessages ??= inbox.receiveOwnMessages();
     while (at < count) {
       const local = locals[localsRun];
       if (local?.at === at) {
-        // The messages and losses of channels that earlier commands have caused concern the subscriptions as they were.
-        const followsMessages = at > localsRun && local.command.changesSubscriptions !== undefined;
-        const mayMissMessages = followsMessages && client.wait.isForWrite && client.inbox.subscriber.isActive;
-        if (!hasCaughtUp && (mayMissMessages || needsCatchUp(client.context, local.command, local.args))) {
+        if (!hasCaughtUp && needsCatchUp(client.context, local.command, local.args)) {
           hasCaughtUp = true;
-          if (waitsForCatchUp(client) && client.afterAnswer(goOn)) return;
+          // The transaction itself may have changed users, on the leader.
+          if (waits(client, (resume) => client.context.cluster.catchUp(resume), goOn)) return;
         }
-        if (followsMessages) client.inbox.sendPosted();
         localsRun++;
         runPlaced(client, local);
       } else client.account.passPart(encoded[at - localsRun] as Uint8Array);
+      for (const message of ownMessages.get(at) ?? [])
+        if (!inbox.subscriber.has(message.publication!.kind, message.publication!.name))
+          unwanted.add(message);
       at++;
       if (client.afterAnswer(goOn)) return;
     }
+    if (unwanted.size > 0) inbox.dropHeld(unwanted);
     done();
   };
-  goOn();
+  if (!waits(client, (resume) => inbox.afterOwnMessages(resume), goOn)) goOn();
 }
 
-/** The transaction itself may have changed users or published, on the leader. */
-function waitsForCatchUp(client: Client): boolean {
+/** Returns whether `begin` has something to wait for. If so, `goOn` is called after that. */
+function waits(client: Client, begin: MessageWait, goOn: () => void): boolean {
   let later: LaterReply | null = null;
-  const isWaiting = client.context.cluster.catchUp(() => later?.answer(() => undefined));
-  if (isWaiting) later = client.answerLater();
-  return isWaiting;
+  if (begin(() => later?.answer(() => undefined))) later = client.answerLater();
+  return later !== null && client.afterAnswer(goOn);
 }
 
 /** What its client may do can have changed since the command was queued. */

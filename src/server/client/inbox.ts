@@ -13,6 +13,7 @@ import { type Author, Request } from "../../engine/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Client } from "./client.ts";
 import type { ClientOutput } from "./client-output.ts";
+import { OwnMessages } from "./own-messages.ts";
 import { ClientTracking } from "../messaging/client-tracking.ts";
 import type { Messaging, OtherShards } from "../messaging/messaging.ts";
 import { mayMatchEvents } from "../messaging/shard-changes.ts";
@@ -41,7 +42,9 @@ export class Inbox implements InboxPort, TrackingClient {
   #newestGroup: CommandGroup = "connection";
   readonly #client: Client;
   /** Messages that wait, each behind the requests whose replies have to precede it. */
-  readonly #held: (PushMessage | Request)[] = [];
+  #held: (PushMessage | Request)[] = [];
+  /** Set while a transaction is under way that writes, and changes this subscriber's subscriptions or perhaps its user. */
+  #transaction: { readonly request: Request; readonly messages: OwnMessages } | null = null;
   readonly #out: ClientOutput;
   readonly #messaging: Messaging;
 
@@ -101,8 +104,12 @@ export class Inbox implements InboxPort, TrackingClient {
   }
 
   send(message: PushMessage): void {
+    const { publication } = message;
+    if (publication !== null && this.#transaction?.messages.isPublished(publication) === true)
+      this.#held.push(message);
     // The replies of a transaction are being written, and one of them is still to come: the message must not appear between them.
-    if (this.#client.mayWait && (this.#held.length === 0 || message.isInvalidation)) this.#write(message);
+    else if (this.#client.mayWait && (this.#held.length === 0 || message.isInvalidation))
+      this.#write(message);
     else if (!message.isInvalidation) this.#held.push(message);
     else this.#held.splice(this.#freeCount, 0, message);
   }
@@ -120,6 +127,7 @@ export class Inbox implements InboxPort, TrackingClient {
   /** Sends the messages that no longer wait for the replies of a transaction, or for that to `ended`. */
   release(ended: Request | null = null): void {
     const held = this.#held;
+    if (this.#client.mayWait) this.#transaction = null;
     if (held.length === 0) return;
     const endedAt = ended === null ? -1 : held.indexOf(ended);
     if (endedAt >= 0) held.splice(endedAt, 1);
@@ -220,6 +228,10 @@ export class Inbox implements InboxPort, TrackingClient {
   /** A request of the client is on its way. */
   began(request: Request): void {
     this.#newestGroup = request.command.group;
+    if (this.subscriber.isActive && request.isWrite) {
+      const { concernsSubscriptions, queued } = this.#client.transaction;
+      if (concernsSubscriptions) this.#transaction = { request, messages: new OwnMessages(queued) };
+    }
     if (this.tracking !== null) this.tracking.began(request);
   }
 
@@ -294,6 +306,32 @@ export class Inbox implements InboxPort, TrackingClient {
       return openCount > 0;
     };
     return (shards === "all" && cluster.afterPrepared(() => begin() || done(false))) || begin();
+  }
+
+  /** Waits for the messages and losses of channels that the transaction under way has caused. As `ClusterPort.catchUp`. */
+  afterOwnMessages(done: () => void): boolean {
+    if (this.#transaction === null) return false;
+    const { cluster } = this.#client.context;
+    const relays = [...(this.#transaction.request.report?.published ?? [])];
+    const awaitNext = (): boolean => {
+      const relay = relays.pop();
+      if (relay === undefined) return this.afterCommitted("all", done);
+      return cluster.afterRelay(...relay, () => awaitNext() || done()) || awaitNext();
+    };
+    return awaitNext();
+  }
+
+  /** Receives those messages, and returns them by the position of their cause in the transaction. They stay held. */
+  receiveOwnMessages(): ReadonlyMap<number, readonly PushMessage[]> {
+    const own = this.#transaction?.messages;
+    if (own === undefined) return new Map();
+    this.sendPosted();
+    const messages = this.#held.filter((each): each is PushMessage => !(each instanceof Request));
+    return Map.groupBy(messages, ({ publication }) => (publication ? own.positionOf(publication) : Infinity));
+  }
+
+  dropHeld(dropped: ReadonlySet<PushMessage | Request>): void {
+    this.#held = this.#held.filter((each) => !dropped.has(each));
   }
 
   /** The client has ended its input, and has all replies. A subscriber still gets the messages from before, such as its own. */

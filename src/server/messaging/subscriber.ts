@@ -29,6 +29,10 @@ export class Subscriber implements SubscriberPort {
     return this.#names === null ? [] : [...this.#names[kind]];
   }
 
+  has(kind: SubscriptionKind, name: string): boolean {
+    return this.#names?.[kind].has(name) === true;
+  }
+
   count(kind: SubscriptionKind): number {
     return this.#names === null ? 0 : this.#names[kind].size;
   }

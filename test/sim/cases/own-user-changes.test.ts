@@ -15,7 +15,7 @@ function onEveryHost(shards, act) {
     admin.ask(allowed);
     const subscriber = subscriberOn(world, host, secret);
     subscriber.subscribe("other");
-    const reply = act(subscriber).at(-1);
+    const reply = act(subscriber, world).at(-1);
     world.whole.run(300);
     return [
       reply,
@@ -76,13 +76,48 @@ test.each([
   expect(results).toEqual([[expect.stringMatching(/^\[1, /), ["[message, other, own]"], "PONG"]]);
 });
 
-test("on a leader, a transaction gets the message that it has published before it deletes its own user", () => {
+const publishing = (text) => `EVAL "return redis.call('publish', 'other', '${text}')" 0`;
+
+test.each([1, 2])("with %d shards, a transaction gets no message from after its UNSUBSCRIBE", (shards) => {
+  const leaves = "UNSUBSCRIBE other";
+  const transactions = [
+    [[leaves, "PUBLISH other 1"], []],
+    [["SET k v", leaves, "PUBLISH other 1"], []],
+    [["PUBLISH other 1", leaves, "PUBLISH other 2"], ["1"]],
+    [["PUBLISH other 1", leaves, "PUBLISH other 1"], ["1"]],
+    [["PUBLISH other 1", leaves, publishing(2)], ["1"]],
+    [[publishing(1), leaves, "PUBLISH other 2"], ["1"]],
+    [[leaves, "PUBLISH other 1", "SUBSCRIBE other", "PUBLISH other 2"], ["2"]],
+    [["PUBLISH other 1", `UNSUBSCRIBE ${secret}`, "SET secret v"], ["1"]],
+  ];
+  const results = onEveryHost(shards, (subscriber, world) => [
+    transactions.map(([commands]) => {
+      for (const channel of [secret, "other"]) subscriber.subscribe(channel);
+      subscriber.ask("MULTI", ...commands, "EXEC");
+      world.whole.run(100);
+      return subscriber.takePushes();
+    }),
+  ]);
+  const expected = transactions.map(([, texts]) => texts.map((text) => `[message, other, ${text}]`));
+  expect(results).toEqual([[expected, [], "PONG"]]);
+});
+
+test.each([1, 2])("with %d shards, a transaction gets its message before it loses the channel", (shards) => {
+  const results = onEveryHost(shards, (subscriber) =>
+    subscriber.ask("MULTI", "PUBLISH other own", changes[0], "EXEC"),
+  );
+  expect(results).toEqual([["[1, OK]", ["[message, other, own]"], "lost"]]);
+});
+
+test("on a node, a transaction gets the message that it has published before it deletes its own user", () => {
   const world = new GatewayWorld({ settings, isWatched: false }).form();
-  const [{ leader }] = world.shards;
-  world.talk(leader, allowed);
-  const subscriber = subscriberOn(world, leader, "news");
-  expect(subscriber.ask("MULTI", "PUBLISH news own", changes[1], "EXEC").at(-1)).toBe("[1, 1]");
-  expect([subscriber.ask("PING"), subscriber.takePushes()]).toEqual([["lost"], ["[message, news, own]"]]);
+  const [{ leader, machines }] = world.shards;
+  for (const machine of machines) {
+    world.talk(leader, allowed);
+    const subscriber = subscriberOn(world, machine, "news");
+    expect(subscriber.ask("MULTI", "PUBLISH news own", changes[1], "EXEC").at(-1)).toBe("[1, 1]");
+    expect([subscriber.ask("PING"), subscriber.takePushes()]).toEqual([["lost"], ["[message, news, own]"]]);
+  }
 });
 
 test("a transaction that unsubscribes and changes to RESP2 leaves no message before the next reply", () => {

@@ -3,7 +3,7 @@
 import { humanBytes } from "../base/numbers/human-bytes.ts";
 
 export const workErrors = {
-  // Manual: A read whose leader is lost is sent to one more. If that is lost too, the read may be the cause. A leader whose link fails counts as lost, unless it is known to lead on.
+  // Manual: A read whose leader is lost is sent to one more. If that is lost too, the read may be the cause. A leader whose link fails counts as lost, unless it is known to be still the leader.
   readGivenUp:
     "ERR Two leaders were lost or replaced during this read, or their links failed, so it is not sent again. See their logs",
   tooMuchWork:

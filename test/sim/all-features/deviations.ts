@@ -160,7 +160,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "closed connection",
     cause:
-      "A failure or a lost packet outlasts `leader-wait-timeout` or `proxy-response-timeout`, and the outcome of a write is unknown. Or the client has subscribed, and its gateway lacks messages, or the users that decide who may get them.",
+      "A failure or a lost packet outlasts `leader-wait-timeout` or `proxy-response-timeout`, and the outcome of a write is unknown. Or the client has subscribed, and its gateway has missed messages or does not have the current ACL users.",
     holds: ({ connection, had, isPatient }) =>
       !isPatient && (had("server") || had("lossy")) && mayMissSomething(connection),
   },
@@ -230,7 +230,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "message",
     cause:
-      "At that command, its node or gateway has no leader, or cannot catch up with it within half of `election-timeout`. Or no node of another shard tells its notifications within that time.",
+      "At that command, its node or gateway has no leader, or cannot catch up with it within half of `election-timeout`. Or no node of another shard sends its keyspace notifications within that time.",
     holds: ({ connection, had, hasWaited, operation }) =>
       (hasWaited && had("full log", connection.target)) ||
       ((hasWaited || operation.lacksLeader) &&
@@ -274,7 +274,7 @@ export const acceptedDeviations: readonly Row[] = [
   {
     deviation: "lost element",
     cause:
-      "The client's node has lost the leader's reply, and then gets that entry only in a snapshot, or loses its link to its own leader again while it puts the element back. The client has gone, or has been told that the outcome is unknown.",
+      "The client's node has lost the leader's reply, and the client has gone or was told that the outcome is unknown. The node then either gets that entry only in a snapshot, or loses its link to its own leader again while it puts the element back.",
     holds: ({ connection, had, isTargetLost, operation }) =>
       hasUnknownOutcome(operation) && had("snapshot", connection.target) && !isTargetLost,
   },

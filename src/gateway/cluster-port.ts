@@ -24,6 +24,7 @@ export function clusterPortOf(current: () => Gateway): CommonClusterPort {
     stateError: () => null,
     // The leader waits for evictions before it answers `catchUp`.
     afterEviction: () => false,
+    afterOwnParts: (done) => current().afterOwnParts(done),
     afterPrepared: (done) => current().afterPrepared(done),
     afterRelay: (shardId, index, done) => current().afterRelay(shardId, index, done),
     catchUp: (done) => current().catchUp(done),

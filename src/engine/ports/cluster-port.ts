@@ -23,6 +23,7 @@ export interface WitnessState {
 export type CommonClusterPort = Pick<
   ClusterPort,
   | "afterEviction"
+  | "afterOwnParts"
   | "afterPrepared"
   | "afterRelay"
   | "catchUp"

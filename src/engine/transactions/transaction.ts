@@ -101,10 +101,12 @@ export class Transaction {
     return this.queued.some(({ command }) => command.scope !== "data" || command.changesDefinitions === true);
   }
 
-  /** It changes the client's subscriptions, or definitions and so perhaps the channels of its user. O(queued commands). */
-  get concernsSubscriptions(): boolean {
+  /** It unsubscribes, or changes definitions and so perhaps the channels of the client's own user. O(queued commands). */
+  get mayEndSubscriptions(): boolean {
     return this.queued.some(({ command }) =>
-      command.scope === "data" ? command.changesDefinitions : command.changesSubscriptions !== undefined,
+      command.scope === "data"
+        ? command.changesDefinitions
+        : command.changesSubscriptions !== undefined && command.channels === undefined,
     );
   }
 

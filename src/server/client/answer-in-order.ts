@@ -8,14 +8,13 @@ import { needsCatchUp } from "./catch-up-waits.ts";
 import type { Client } from "./client.ts";
 
 /**
- * Writes what is in `encoded`, in that order, and at the places that `locals` name (in ascending order) runs a command, each
- * when the one before has answered; `done` is called after the last.
+ * Writes an array of what is in `encoded`, in that order, and at the places that `locals` name (in ascending order) runs a command, each
+ * when the one before has answered.
  */
 export function answerInOrder(
   client: Client,
   locals: readonly PlacedCommand[],
   encoded: readonly Uint8Array[],
-  done: () => void,
 ): void {
   const { inbox } = client;
   const count = locals.length + encoded.length;
@@ -23,10 +22,9 @@ export function answerInOrder(
   let localsRun = 0;
   let hasCaughtUp = false;
   let ownMessages: ReadonlyMap<number, readonly PushMessage[]> | null = null;
-  /** The messages that were caused after the end of their subscription. */
+  /** Those that were published after the end of their subscription. */
   const unwanted = new Set<PushMessage>();
   const goOn = (): void => {
-    ownMessages ??= inbox.receiveOwnMessages();
     while (at < count) {
       const local = locals[localsRun];
       if (local?.at === at) {
@@ -37,17 +35,25 @@ export function answerInOrder(
         }
         localsRun++;
         runPlaced(client, local);
-      } else client.account.passPart(encoded[at - localsRun] as Uint8Array);
-      for (const message of ownMessages.get(at) ?? [])
-        if (!inbox.subscriber.has(message.publication!.kind, message.publication!.name))
-          unwanted.add(message);
+      } else {
+        client.account.passPart(encoded[at - localsRun] as Uint8Array);
+        ownMessages ??= inbox.receiveOwnMessages();
+        for (const message of ownMessages.get(at) ?? [])
+          if (!inbox.subscriber.has(message.publication!)) unwanted.add(message);
+      }
       at++;
       if (client.afterAnswer(goOn)) return;
     }
-    if (unwanted.size > 0) inbox.dropHeld(unwanted);
-    done();
+    client.mayWait = true;
+    inbox.dropHeld(unwanted);
+    inbox.release();
   };
-  if (!waits(client, (resume) => inbox.afterOwnMessages(resume), goOn)) goOn();
+  const begin = (): void => {
+    client.mayWait = false;
+    client.reply.array(count);
+    goOn();
+  };
+  if (!waits(client, (resume) => inbox.afterTransaction(resume), begin)) begin();
 }
 
 /** Returns whether `begin` has something to wait for. If so, `goOn` is called after that. */

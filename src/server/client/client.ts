@@ -242,11 +242,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
   }
 
   runInOrder(locals: readonly PlacedCommand[], encoded: readonly Uint8Array[]): void {
-    this.mayWait = false;
-    answerInOrder(this, locals, encoded, () => {
-      this.mayWait = true;
-      this.inbox.release();
-    });
+    answerInOrder(this, locals, encoded);
   }
 
   /** If an answer is to come later: has `goOn` called right after it, and returns true. */

@@ -15,7 +15,7 @@ import type { Client } from "./client.ts";
 import type { ClientOutput } from "./client-output.ts";
 import { OwnMessages } from "./own-messages.ts";
 import { ClientTracking } from "../messaging/client-tracking.ts";
-import type { Messaging, OtherShards } from "../messaging/messaging.ts";
+import type { MessageWait, Messaging, OtherShards } from "../messaging/messaging.ts";
 import { mayMatchEvents } from "../messaging/shard-changes.ts";
 import type { PushMessage } from "../messaging/push-message.ts";
 import { Subscriber } from "../messaging/subscriber.ts";
@@ -43,7 +43,7 @@ export class Inbox implements InboxPort, TrackingClient {
   readonly #client: Client;
   /** Messages that wait, each behind the requests whose replies have to precede it. */
   #held: (PushMessage | Request)[] = [];
-  /** Set while a transaction is under way that writes, and changes this subscriber's subscriptions or perhaps its user. */
+  /** Set while a transaction that may end subscriptions is under way, until its whole reply is written. */
   #transaction: { readonly request: Request; readonly messages: OwnMessages } | null = null;
   readonly #out: ClientOutput;
   readonly #messaging: Messaging;
@@ -105,7 +105,7 @@ export class Inbox implements InboxPort, TrackingClient {
 
   send(message: PushMessage): void {
     const { publication } = message;
-    if (publication !== null && this.#transaction?.messages.isPublished(publication) === true)
+    if (publication !== null && this.#transaction?.messages.has(publication) === true)
       this.#held.push(message);
     // The replies of a transaction are being written, and one of them is still to come: the message must not appear between them.
     else if (this.#client.mayWait && (this.#held.length === 0 || message.isInvalidation))
@@ -127,11 +127,11 @@ export class Inbox implements InboxPort, TrackingClient {
   /** Sends the messages that no longer wait for the replies of a transaction, or for that to `ended`. */
   release(ended: Request | null = null): void {
     const held = this.#held;
-    if (this.#client.mayWait) this.#transaction = null;
+    if (!this.#client.wait.isForLater) this.#transaction = null;
     if (held.length === 0) return;
     const endedAt = ended === null ? -1 : held.indexOf(ended);
     if (endedAt >= 0) held.splice(endedAt, 1);
-    if (!this.#client.mayWait) return;
+    if (!this.#client.mayWait || this.#transaction !== null) return;
     const free = held.splice(0, this.#freeCount);
     // After HELLO 2 in the transaction, a client without subscriptions would take a message for its next reply.
     if (this.protocol === 2 && !this.isRestricted) return;
@@ -228,10 +228,9 @@ export class Inbox implements InboxPort, TrackingClient {
   /** A request of the client is on its way. */
   began(request: Request): void {
     this.#newestGroup = request.command.group;
-    if (this.subscriber.isActive && request.isWrite) {
-      const { concernsSubscriptions, queued } = this.#client.transaction;
-      if (concernsSubscriptions) this.#transaction = { request, messages: new OwnMessages(queued) };
-    }
+    const { transaction } = this.#client;
+    if (this.subscriber.isActive && transaction.mayEndSubscriptions)
+      this.#transaction = { request, messages: new OwnMessages(transaction.queued) };
     if (this.tracking !== null) this.tracking.began(request);
   }
 
@@ -308,26 +307,27 @@ export class Inbox implements InboxPort, TrackingClient {
     return (shards === "all" && cluster.afterPrepared(() => begin() || done(false))) || begin();
   }
 
-  /** Waits for the messages and losses of channels that the transaction under way has caused. As `ClusterPort.catchUp`. */
-  afterOwnMessages(done: () => void): boolean {
+  /** Waits for the messages and losses of channels up to the end of the transaction that was just answered. As `ClusterPort.catchUp`. */
+  afterTransaction(done: () => void): boolean {
     if (this.#transaction === null) return false;
     const { cluster } = this.#client.context;
-    const relays = [...(this.#transaction.request.report?.published ?? [])];
-    const awaitNext = (): boolean => {
-      const relay = relays.pop();
-      if (relay === undefined) return this.afterCommitted("all", done);
-      return cluster.afterRelay(...relay, () => awaitNext() || done()) || awaitNext();
-    };
-    return awaitNext();
+    const relays = this.#transaction.request.report?.published ?? [];
+    const waits: MessageWait[] = [
+      ...Array.from(relays, (relay) => (then: () => void) => cluster.afterRelay(...relay, then)),
+      (then) => cluster.afterOwnParts(then),
+      (then) => this.afterCommitted(this.otherShardsOf(false, []), then),
+    ];
+    const awaitRest = (): boolean =>
+      waits.length > 0 && (waits.shift()!(() => awaitRest() || done()) || awaitRest());
+    return awaitRest();
   }
 
-  /** Receives those messages, and returns them by the position of their cause in the transaction. They stay held. */
+  /** Receives the messages that the transaction has caused. Returns the held ones by `OwnMessages.positionOf`. */
   receiveOwnMessages(): ReadonlyMap<number, readonly PushMessage[]> {
-    const own = this.#transaction?.messages;
-    if (own === undefined) return new Map();
     this.sendPosted();
+    const own = this.#transaction?.messages;
     const messages = this.#held.filter((each): each is PushMessage => !(each instanceof Request));
-    return Map.groupBy(messages, ({ publication }) => (publication ? own.positionOf(publication) : Infinity));
+    return Map.groupBy(messages, ({ publication }) => (publication && own?.positionOf(publication)) ?? -1);
   }
 
   dropHeld(dropped: ReadonlySet<PushMessage | Request>): void {
@@ -390,6 +390,7 @@ export class Inbox implements InboxPort, TrackingClient {
 
   /** The request was not executed, and will be dispatched again. */
   cameBack(request: Request): void {
+    this.#transaction = null;
     this.release(request);
     if (this.tracking !== null) this.tracking.cameBack(request);
   }

@@ -96,10 +96,6 @@ export class SubstituteCall implements Requester {
     this.#client.inbox.began(request);
   }
 
-  applied(request: Request): void {
-    this.#client.inbox.holdBehind(request);
-  }
-
   keep(remainder: Remainder): void {
     this.#remainder = remainder;
   }

@@ -1,7 +1,7 @@
 // What one client listens to. A client that listens to nothing, as most, holds no more than this object.
 
 import type { SubscriberPort, SubscriptionKind } from "../../engine/ports/client-port.ts";
-import type { MessageTarget } from "./push-message.ts";
+import type { MessageTarget, Publication } from "./push-message.ts";
 import type { Subscriptions } from "./subscriptions.ts";
 
 const kinds: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
@@ -29,7 +29,7 @@ export class Subscriber implements SubscriberPort {
     return this.#names === null ? [] : [...this.#names[kind]];
   }
 
-  has(kind: SubscriptionKind, name: string): boolean {
+  has({ kind, name }: Publication): boolean {
     return this.#names?.[kind].has(name) === true;
   }
 

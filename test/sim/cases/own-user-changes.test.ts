@@ -85,10 +85,10 @@ test.each([1, 2])("with %d shards, a transaction gets no message from after its 
     [["SET k v", leaves, "PUBLISH other 1"], []],
     [["PUBLISH other 1", leaves, "PUBLISH other 2"], ["1"]],
     [["PUBLISH other 1", leaves, "PUBLISH other 1"], ["1"]],
-    [["PUBLISH other 1", leaves, publishing(2)], ["1"]],
+    [[publishing(1), leaves], ["1"]],
+    [["SPUBLISH other 1", leaves, "PUBLISH other 1"], []],
     [[publishing(1), leaves, "PUBLISH other 2"], ["1"]],
-    [[leaves, "PUBLISH other 1", "SUBSCRIBE other", "PUBLISH other 2"], ["2"]],
-    [["PUBLISH other 1", `UNSUBSCRIBE ${secret}`, "SET secret v"], ["1"]],
+    [[leaves, "PUBLISH other 1", "SUBSCRIBE other"], []],
   ];
   const results = onEveryHost(shards, (subscriber, world) => [
     transactions.map(([commands]) => {
@@ -107,6 +107,34 @@ test.each([1, 2])("with %d shards, a transaction gets its message before it lose
     subscriber.ask("MULTI", "PUBLISH other own", changes[0], "EXEC"),
   );
   expect(results).toEqual([["[1, OK]", ["[message, other, own]"], "lost"]]);
+});
+
+test.each([1, 2])("with %d shards, a transaction that subscribes again misses no other message", (shards) => {
+  const texts = Array.from({ length: 30 }, (_, at) => `[message, other, ${at}]`);
+  const results = onEveryHost(shards, (subscriber, world) => {
+    const publisher = world.talk(world.shards[0].leader);
+    for (const at of texts.keys()) {
+      publisher.send(`PUBLISH other ${at}`);
+      if (at % 10 === 0)
+        subscriber.send("MULTI", "UNSUBSCRIBE other", 'EVAL "return 1" 0', "SUBSCRIBE other", "EXEC");
+      world.whole.run(1);
+    }
+    return subscriber.ask("PING");
+  });
+  expect(results).toEqual([["PONG", texts, "PONG"]]);
+});
+
+test("a transaction that unsubscribes does not wait for a shard that it does not use", () => {
+  const world = new GatewayWorld({ settings, shards: 2, isWatched: false }).form();
+  const [{ leader, machines }, other] = world.shards;
+  world.talk(leader, allowed);
+  const subscribers = [...machines, world.addGateway()].map((host) => subscriberOn(world, host, "news"));
+  for (const machine of other.machines) machine.kill();
+  for (const subscriber of subscribers) {
+    subscriber.send("MULTI", "SET b v", "UNSUBSCRIBE news", "EXEC");
+    world.whole.run(100);
+    expect(subscriber.takeReplies().at(-1)).toBe("[OK, [unsubscribe, news, 0]]");
+  }
 });
 
 test("on a node, a transaction gets the message that it has published before it deletes its own user", () => {

@@ -287,7 +287,10 @@ export class Checker {
     // As in Redis, a client may only have ended its input, so it gets the reply of a pop that has not blocked, however late that runs.
     const isLate = operation.connection.hasLeft && this.#neverBlocked.has(operation);
     const fromMs = isLate ? operation.sentMs : hasDied ? loggedMs : atMs;
-    if (isUnknown && (!mayBeLost || causes.explain("lost element", operation, [fromMs, untilMs]))) return;
+    // A process that has only hung in between can still lose the element for another cause.
+    const isExplained = (sinceMs) => causes.explain("lost element", operation, [sinceMs, untilMs]);
+    if (isUnknown && (!mayBeLost || isExplained(fromMs) || (hasDied && endedMs > atMs && isExplained(atMs))))
+      return;
     const end = `the connection was closed at ${endedMs} by the ${hasLeft ? "client" : "server"}`;
     throw new Error(
       `what was taken at ${atMs} has reached no client, and was not put back; ${end}\n  ${describeOperation(operation)}`,

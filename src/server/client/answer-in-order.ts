@@ -53,7 +53,8 @@ export function answerInOrder(
     client.reply.array(count);
     goOn();
   };
-  if (!waits(client, (resume) => inbox.afterTransaction(resume), begin)) begin();
+  hasCaughtUp = waits(client, (resume) => inbox.afterTransaction(resume), begin);
+  if (!hasCaughtUp) begin();
 }
 
 /** Returns whether `begin` has something to wait for. If so, `goOn` is called after that. */

@@ -309,8 +309,9 @@ export class Inbox implements InboxPort, TrackingClient {
 
   /** Waits for the messages and losses of channels up to the end of the transaction that was just answered. As `ClusterPort.catchUp`. */
   afterTransaction(done: () => void): boolean {
-    if (this.#transaction === null) return false;
     const { cluster } = this.#client.context;
+    // The leader of the only shard answers while it applies the transaction.
+    if (this.#transaction === null || (cluster.leading && !cluster.hasShards)) return false;
     const relays = this.#transaction.request.report?.published ?? [];
     const waits: MessageWait[] = [
       ...Array.from(relays, (relay) => (then: () => void) => cluster.afterRelay(...relay, then)),

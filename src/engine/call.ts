@@ -11,6 +11,11 @@ export interface Call extends SlottedCall, ReportedCall, ChangeSender {
   readonly dbIndex: number;
   readonly caller: Caller;
   readonly returnable?: Returnable;
+  /** As in `Requester`. */
+  readonly requester?: {
+    readonly author?: object | null;
+    readonly innerCallEnded?: (() => void) | undefined;
+  };
   /** Permissions and memory were checked when its cross-shard transaction was prepared, and other shards rely on it running. */
   readonly isAdmitted?: boolean;
   /** Set where reading `origin` would make an object. */

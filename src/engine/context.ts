@@ -126,6 +126,8 @@ export interface DataContext {
    * from another shard, and goes to no further one.
    */
   publish(channel: string, message: string, isSharded: boolean, isRelayed?: boolean): number;
+  /** That of the command's `Requester`, if it is on this node. */
+  readonly innerCallEnded: (() => void) | undefined;
   readonly events: Pick<ExecutionEvents, "restricted" | "settingsChanged">;
   /** To the diagnostic log of the node that answers the command, and of no other. */
   log(level: LogLevel, text: string): void;

@@ -430,6 +430,10 @@ export class Execution implements DataContext {
     return count;
   }
 
+  get innerCallEnded(): (() => void) | undefined {
+    return this.#call?.requester?.innerCallEnded;
+  }
+
   log(level: LogLevel, text: string): void {
     if (!this.#isHeard || this.reply === noReply) return;
     // A script that is run again would write its lines twice. Those of one that a limit stops may show why.

@@ -94,7 +94,7 @@ function someCallMayReachOtherKeys({ commands }: DataContext, args: Arguments, f
 
 /** The `count` calls begin at `from`. */
 function runCalls(context: DataContext, args: Arguments, from: number, count: number): void {
-  const { attempts, caller, reply } = context;
+  const { attempts, caller, innerCallEnded, reply } = context;
   reply.array(count);
   const mayWrite = equalsString(args[0]!, executeName);
   // Within a part of a cross-shard transaction, every replica has the client's protocol in its reply.
@@ -112,6 +112,7 @@ function runCalls(context: DataContext, args: Arguments, from: number, count: nu
       budget.execute({ command, args: inner }, calls.dbIndex, reply);
       reply.guard?.endElement(goesThroughLog(command));
     }
+    if (innerCallEnded !== undefined) context.keyspace.whenFinal(innerCallEnded);
   }
   budget.end();
   innerViews.clear();

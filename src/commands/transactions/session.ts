@@ -61,6 +61,7 @@ export const exec = localCommand({
     const locals = transaction.localCommands();
     transaction.end();
     if (isDoomed) return reply.error(errors.execAborted);
+    reply.array(locals.length);
     client.runInOrder(locals, []);
   },
 });
@@ -76,12 +77,13 @@ export function namesExec(args: readonly string[]): boolean {
 function answerExec({ client }: LocalContext, encoded: Uint8Array): void {
   const { transaction } = client;
   const locals = transaction.localCommands();
-  const { concernsConnection } = transaction;
+  const { concernsConnection, queued } = transaction;
   transaction.end();
   if (!concernsConnection) return client.pass(encoded);
   // The answers of the commands that this node runs itself belong between the others.
   const parts = elementsOf(encoded);
   if (parts === null) return client.pass(encoded);
+  client.reply.array(queued.length);
   client.runInOrder(locals, parts);
 }
 

@@ -131,7 +131,7 @@ export interface ClientPort {
   /** Answers with a reply that is already encoded in the client's protocol; the bytes are valid only during the call. */
   pass(encoded: Uint8Array): void;
   /**
-   * Writes an array of the answers of several commands: those in `encoded`, in their order, and at the places that
+   * Writes the answers of several commands, one after the other: those in `encoded`, in their order, and at the places that
    * `locals` name (in ascending order) those of commands that run now, each when the one before has answered.
    */
   runInOrder(locals: readonly PlacedCommand[], encoded: readonly Uint8Array[]): void;

@@ -43,6 +43,8 @@ export interface Requester {
   readonly lastActiveAtMs?: number;
   /** It has subscriptions or tracks keys, so its replies must not pass the messages that were published before them. */
   readonly getsPushes?: boolean;
+  /** If its transaction runs on this node: is called after the messages of each command, and before those of the next. */
+  readonly innerCallEnded?: (() => void) | undefined;
   /** Its gateway confirms that this node leads, so its reads need no round. It does not change while the requester has open requests. */
   readonly confirmsReads?: boolean;
   /** Its node is too old to follow a pop that is not in the log. */

@@ -101,15 +101,6 @@ export class Transaction {
     return this.queued.some(({ command }) => command.scope !== "data" || command.changesDefinitions === true);
   }
 
-  /** It unsubscribes, or changes definitions and so perhaps the channels of the client's own user. O(queued commands). */
-  get mayEndSubscriptions(): boolean {
-    return this.queued.some(({ command }) =>
-      command.scope === "data"
-        ? command.changesDefinitions
-        : command.changesSubscriptions !== undefined && command.channels === undefined,
-    );
-  }
-
   /** A key watched twice keeps the token of the first time. */
   watch(keys: readonly WatchedKey[]): void {
     for (const watched of keys) {

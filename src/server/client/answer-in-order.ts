@@ -3,31 +3,40 @@
 
 import type { LaterReply, PlacedCommand } from "../../engine/ports/client-port.ts";
 import type { MessageWait } from "../messaging/messaging.ts";
-import type { PushMessage } from "../messaging/push-message.ts";
 import { needsCatchUp } from "./catch-up-waits.ts";
 import type { Client } from "./client.ts";
 
 /**
- * Writes an array of what is in `encoded`, in that order, and at the places that `locals` name (in ascending order) runs a command, each
- * when the one before has answered.
+ * Writes what is in `encoded`, in that order, and at the places that `locals` name (in ascending order) runs a command, each
+ * when the one before has answered; `done` is called after the last.
  */
 export function answerInOrder(
   client: Client,
   locals: readonly PlacedCommand[],
   encoded: readonly Uint8Array[],
+  done: () => void,
 ): void {
   const { inbox } = client;
   const count = locals.length + encoded.length;
   let at = 0;
   let localsRun = 0;
   let hasCaughtUp = false;
-  let ownMessages: ReadonlyMap<number, readonly PushMessage[]> | null = null;
-  /** Those that were published after the end of their subscription. */
-  const unwanted = new Set<PushMessage>();
+  /** The data commands have run on another node, so their messages and losses of channels may be on their way. */
+  let lacksMessages = encoded.length > 0 && inbox.subscriber.isActive && !inbox.outbox.hasMark;
+  const waitsForMessages = (): boolean => {
+    if (!lacksMessages) return false;
+    lacksMessages = false;
+    const isWaiting = waits(client, (resume) => inbox.afterTransaction(resume), goOn);
+    hasCaughtUp ||= isWaiting;
+    return isWaiting;
+  };
   const goOn = (): void => {
     while (at < count) {
       const local = locals[localsRun];
       if (local?.at === at) {
+        // A new subscription does not wait, because it would miss the messages that come meanwhile.
+        const { changesSubscriptions, channels } = local.command;
+        if (changesSubscriptions !== undefined && channels === undefined && waitsForMessages()) return;
         if (!hasCaughtUp && needsCatchUp(client.context, local.command, local.args)) {
           hasCaughtUp = true;
           // The transaction itself may have changed users, on the leader.
@@ -37,24 +46,15 @@ export function answerInOrder(
         runPlaced(client, local);
       } else {
         client.account.passPart(encoded[at - localsRun] as Uint8Array);
-        ownMessages ??= inbox.receiveOwnMessages();
-        for (const message of ownMessages.get(at) ?? [])
-          if (!inbox.subscriber.has(message.publication!)) unwanted.add(message);
+        inbox.outbox.sendUpToMark();
       }
       at++;
       if (client.afterAnswer(goOn)) return;
     }
-    client.mayWait = true;
-    inbox.dropHeld(unwanted);
-    inbox.release();
+    // The connection closes after the reply if the transaction has taken away its user or a channel.
+    if (!client.wait.isForWrite || !waitsForMessages()) done();
   };
-  const begin = (): void => {
-    client.mayWait = false;
-    client.reply.array(count);
-    goOn();
-  };
-  hasCaughtUp = waits(client, (resume) => inbox.afterTransaction(resume), begin);
-  if (!hasCaughtUp) begin();
+  goOn();
 }
 
 /** Returns whether `begin` has something to wait for. If so, `goOn` is called after that. */

@@ -242,7 +242,11 @@ export class Client implements ClientPort, QueueOwner, Requester {
   }
 
   runInOrder(locals: readonly PlacedCommand[], encoded: readonly Uint8Array[]): void {
-    answerInOrder(this, locals, encoded);
+    this.mayWait = false;
+    answerInOrder(this, locals, encoded, () => {
+      this.mayWait = true;
+      this.inbox.release();
+    });
   }
 
   /** If an answer is to come later: has `goOn` called right after it, and returns true. */

@@ -13,9 +13,9 @@ import { type Author, Request } from "../../engine/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Client } from "./client.ts";
 import type { ClientOutput } from "./client-output.ts";
-import { OwnMessages } from "./own-messages.ts";
 import { ClientTracking } from "../messaging/client-tracking.ts";
 import type { MessageWait, Messaging, OtherShards } from "../messaging/messaging.ts";
+import type { Outbox } from "../messaging/outbox.ts";
 import { mayMatchEvents } from "../messaging/shard-changes.ts";
 import type { PushMessage } from "../messaging/push-message.ts";
 import { Subscriber } from "../messaging/subscriber.ts";
@@ -42,9 +42,7 @@ export class Inbox implements InboxPort, TrackingClient {
   #newestGroup: CommandGroup = "connection";
   readonly #client: Client;
   /** Messages that wait, each behind the requests whose replies have to precede it. */
-  #held: (PushMessage | Request)[] = [];
-  /** Set while a transaction that may end subscriptions is under way, until its whole reply is written. */
-  #transaction: { readonly request: Request; readonly messages: OwnMessages } | null = null;
+  readonly #held: (PushMessage | Request)[] = [];
   readonly #out: ClientOutput;
   readonly #messaging: Messaging;
 
@@ -104,12 +102,8 @@ export class Inbox implements InboxPort, TrackingClient {
   }
 
   send(message: PushMessage): void {
-    const { publication } = message;
-    if (publication !== null && this.#transaction?.messages.has(publication) === true)
-      this.#held.push(message);
     // The replies of a transaction are being written, and one of them is still to come: the message must not appear between them.
-    else if (this.#client.mayWait && (this.#held.length === 0 || message.isInvalidation))
-      this.#write(message);
+    if (this.#client.mayWait && (this.#held.length === 0 || message.isInvalidation)) this.#write(message);
     else if (!message.isInvalidation) this.#held.push(message);
     else this.#held.splice(this.#freeCount, 0, message);
   }
@@ -127,11 +121,10 @@ export class Inbox implements InboxPort, TrackingClient {
   /** Sends the messages that no longer wait for the replies of a transaction, or for that to `ended`. */
   release(ended: Request | null = null): void {
     const held = this.#held;
-    if (!this.#client.wait.isForLater) this.#transaction = null;
     if (held.length === 0) return;
     const endedAt = ended === null ? -1 : held.indexOf(ended);
     if (endedAt >= 0) held.splice(endedAt, 1);
-    if (!this.#client.mayWait || this.#transaction !== null) return;
+    if (!this.#client.mayWait) return;
     const free = held.splice(0, this.#freeCount);
     // After HELLO 2 in the transaction, a client without subscriptions would take a message for its next reply.
     if (this.protocol === 2 && !this.isRestricted) return;
@@ -228,9 +221,6 @@ export class Inbox implements InboxPort, TrackingClient {
   /** A request of the client is on its way. */
   began(request: Request): void {
     this.#newestGroup = request.command.group;
-    const { transaction } = this.#client;
-    if (this.subscriber.isActive && transaction.mayEndSubscriptions)
-      this.#transaction = { request, messages: new OwnMessages(transaction.queued) };
     if (this.tracking !== null) this.tracking.began(request);
   }
 
@@ -307,32 +297,17 @@ export class Inbox implements InboxPort, TrackingClient {
     return (shards === "all" && cluster.afterPrepared(() => begin() || done(false))) || begin();
   }
 
-  /** Waits for the messages and losses of channels up to the end of the transaction that was just answered. As `ClusterPort.catchUp`. */
+  /** Waits for the messages and losses of channels of the transaction that another node has just answered. As `ClusterPort.catchUp`. */
   afterTransaction(done: () => void): boolean {
-    const { cluster } = this.#client.context;
-    // The leader of the only shard answers while it applies the transaction.
-    if (this.#transaction === null || (cluster.leading && !cluster.hasShards)) return false;
-    const relays = this.#transaction.request.report?.published ?? [];
     const waits: MessageWait[] = [
-      ...Array.from(relays, (relay) => (then: () => void) => cluster.afterRelay(...relay, then)),
-      (then) => cluster.afterOwnParts(then),
+      (then) => this.#client.context.cluster.afterOwnParts(then),
+      // The transaction's report has started the waits for its relays by now.
+      (then) => this.awaitsReport && (this.afterReports(then), true),
       (then) => this.afterCommitted(this.otherShardsOf(false, []), then),
     ];
     const awaitRest = (): boolean =>
       waits.length > 0 && (waits.shift()!(() => awaitRest() || done()) || awaitRest());
     return awaitRest();
-  }
-
-  /** Receives the messages that the transaction has caused. Returns the held ones by `OwnMessages.positionOf`. */
-  receiveOwnMessages(): ReadonlyMap<number, readonly PushMessage[]> {
-    this.sendPosted();
-    const own = this.#transaction?.messages;
-    const messages = this.#held.filter((each): each is PushMessage => !(each instanceof Request));
-    return Map.groupBy(messages, ({ publication }) => (publication && own?.positionOf(publication)) ?? -1);
-  }
-
-  dropHeld(dropped: ReadonlySet<PushMessage | Request>): void {
-    this.#held = this.#held.filter((each) => !dropped.has(each));
   }
 
   /** The client has ended its input, and has all replies. A subscriber still gets the messages from before, such as its own. */
@@ -365,6 +340,11 @@ export class Inbox implements InboxPort, TrackingClient {
     this.#messaging.send();
   }
 
+  /** It has a mark behind the messages of each command if the client's transaction has just run on this node. */
+  get outbox(): Pick<Outbox, "hasMark" | "mark" | "sendUpToMark"> {
+    return this.#messaging.outbox;
+  }
+
   /** Sends the invalidations for its prefixes now, and not with the rest of the turn's. */
   sendBroadcasts(): void {
     if (this.tracking?.isBroadcast === true) this.#messaging.tracking.broadcast();
@@ -391,7 +371,6 @@ export class Inbox implements InboxPort, TrackingClient {
 
   /** The request was not executed, and will be dispatched again. */
   cameBack(request: Request): void {
-    this.#transaction = null;
     this.release(request);
     if (this.tracking !== null) this.tracking.cameBack(request);
   }

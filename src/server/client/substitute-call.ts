@@ -76,6 +76,11 @@ export class SubstituteCall implements Requester {
     return this.#client.getsPushes;
   }
 
+  get innerCallEnded(): (() => void) | undefined {
+    const { inbox } = this.#client;
+    return inbox.subscriber.isActive ? () => inbox.outbox.mark() : undefined;
+  }
+
   get isClosed(): boolean {
     return this.#client.isClosed;
   }

@@ -60,8 +60,8 @@ export interface MessagingOptions {
 }
 
 export class Messaging {
-  readonly #outbox = new Outbox();
-  readonly subscriptions = new Subscriptions(this.#outbox, (kind, name) =>
+  readonly outbox: Outbox = new Outbox();
+  readonly subscriptions = new Subscriptions(this.outbox, (kind, name) =>
     this.source.subscribersChanged(kind, name),
   );
   readonly tracking: Tracking;
@@ -76,7 +76,7 @@ export class Messaging {
     this.monitors = new Monitors(clock);
     this.tracking = new Tracking({
       clock,
-      outbox: this.#outbox,
+      outbox: this.outbox,
       clientById: (id) => clients.get(id)?.inbox,
       keysMax: trackedKeysMaxOf(options),
       isForeign: (key) => this.source.isForeign(key),
@@ -99,7 +99,7 @@ export class Messaging {
   /** Sends the pushes that logged commands have caused; to be called after a command's reply has been written. */
   send(): void {
     this.source.beforeSending();
-    this.#outbox.send();
+    this.outbox.send();
   }
 
   /** As `send`, and also sends the pushes that no local reply triggers and those that are batched once a turn. */
@@ -119,7 +119,7 @@ export class Messaging {
     const wasLost = lostBy(loss);
     const isLost = (kind: SubscriptionKind, name: string): boolean =>
       concerns(kind, name) && wasLost(name, kind === "pattern");
-    this.#outbox.postAction(() => {
+    this.outbox.postAction(() => {
       for (const client of this.#clients.values()) if (client.userId === userId) client.loseChannels(isLost);
     });
   }
@@ -139,7 +139,7 @@ export class Messaging {
   /** Sends Sentinel events about changes of the nodes; to be called between replies. */
   publishNodeChanges(): void {
     this.#sentinelEvents?.poll();
-    this.#outbox.send();
+    this.outbox.send();
   }
 }
 

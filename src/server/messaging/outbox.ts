@@ -10,7 +10,10 @@ interface Posted {
 }
 
 export class Outbox {
-  #posted: (Posted | (() => void))[] = [];
+  /** Null is a mark. */
+  #posted: (Posted | (() => void) | null)[] = [];
+  /** So many of them have been handed on. */
+  #sentCount = 0;
 
   /** Holds `message` for all that are in `to` when it is sent. */
   post(message: PushMessage, to: Iterable<MessageTarget>): void {
@@ -22,14 +25,36 @@ export class Outbox {
     this.#posted.push(action);
   }
 
+  /** Separates the messages so far from later ones, for `sendUpToMark`. */
+  mark(): void {
+    this.#posted.push(null);
+  }
+
+  get hasMark(): boolean {
+    return this.#posted.includes(null, this.#sentCount);
+  }
+
   /** Hands everything on; to be called between replies. */
   send(): void {
-    if (this.#posted.length === 0) return;
+    if (this.#posted.length > 0) this.#sendUpTo(this.#posted.length);
+  }
+
+  /** Hands on what precedes the next mark, or everything if there is none. */
+  sendUpToMark(): void {
+    const markAt = this.#posted.indexOf(null, this.#sentCount);
+    if (markAt < 0) this.send();
+    else this.#sendUpTo(markAt + 1);
+  }
+
+  #sendUpTo(to: number): void {
     const posted = this.#posted;
-    this.#posted = [];
-    for (const each of posted) {
+    const from = this.#sentCount;
+    this.#sentCount = to < posted.length ? to : 0;
+    if (to === posted.length) this.#posted = [];
+    for (let at = from; at < to; at++) {
+      const each = posted[at];
       if (typeof each === "function") each();
-      else for (const target of each.to) target.send(each.message);
+      else if (each != null) for (const target of each.to) target.send(each.message);
     }
   }
 }

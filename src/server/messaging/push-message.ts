@@ -1,7 +1,6 @@
 // A message that clients get without having asked for it just now, encoded once for each protocol that one of them speaks,
 // however many they are.
 
-import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
 
@@ -15,18 +14,7 @@ export interface MessageTarget {
   send(message: PushMessage): void;
 }
 
-/** A message of a channel, with the subscription that receives it. */
-export interface Publication {
-  readonly kind: SubscriptionKind;
-  /** The channel or pattern of the subscription. */
-  readonly name: string;
-  readonly channel: string;
-  readonly text: string;
-}
-
 export class PushMessage {
-  /** Null for any other push. */
-  publication: Publication | null = null;
   /** An invalidation may pass the messages that wait for a reply. */
   readonly isInvalidation: boolean;
   readonly #write: (reply: Reply) => void;

@@ -1,7 +1,7 @@
 // What one client listens to. A client that listens to nothing, as most, holds no more than this object.
 
 import type { SubscriberPort, SubscriptionKind } from "../../engine/ports/client-port.ts";
-import type { MessageTarget, Publication } from "./push-message.ts";
+import type { MessageTarget } from "./push-message.ts";
 import type { Subscriptions } from "./subscriptions.ts";
 
 const kinds: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
@@ -27,10 +27,6 @@ export class Subscriber implements SubscriberPort {
 
   names(kind: SubscriptionKind): readonly string[] {
     return this.#names === null ? [] : [...this.#names[kind]];
-  }
-
-  has({ kind, name }: Publication): boolean {
-    return this.#names?.[kind].has(name) === true;
   }
 
   count(kind: SubscriptionKind): number {

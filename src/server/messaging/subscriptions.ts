@@ -6,11 +6,9 @@ import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { SubscriptionsPort } from "../../engine/ports/server-port.ts";
 import type { ClientLink } from "../../shard-state/client-address.ts";
 import type { Outbox } from "./outbox.ts";
-import { type MessageTarget, type Publication, PushMessage } from "./push-message.ts";
+import { type MessageTarget, PushMessage } from "./push-message.ts";
 
 type Listeners = Map<string, Set<MessageTarget>>;
-
-const messageTypes = { channel: "message", pattern: "pmessage", shard: "smessage" } as const;
 
 export class Subscriptions implements SubscriptionsPort {
   readonly #outbox: Outbox;
@@ -65,17 +63,13 @@ export class Subscriptions implements SubscriptionsPort {
     const listeners = (isSharded ? shard : channels).get(channel);
     let count = 0;
     if (listeners !== undefined) {
-      const kind = isSharded ? "shard" : "channel";
-      this.#outbox.post(messageOf({ kind, name: channel, channel, text: message }), choose(listeners));
+      this.#outbox.post(messageOf([isSharded ? "smessage" : "message", channel, message]), choose(listeners));
       count += listeners.size;
     }
     if (isSharded || patterns.size === 0) return count;
     for (const [pattern, matching] of patterns) {
       if (!matchesGlob(pattern, channel)) continue;
-      this.#outbox.post(
-        messageOf({ kind: "pattern", name: pattern, channel, text: message }),
-        choose(matching),
-      );
+      this.#outbox.post(messageOf(["pmessage", pattern, channel, message]), choose(matching));
       count += matching.size;
     }
     return count;
@@ -90,13 +84,13 @@ export class Subscriptions implements SubscriptionsPort {
 
   /** As `publish`, for a message whose text depends on how the listener is connected. */
   publishToEach(channel: string, messageFor: (link: ClientLink) => string): void {
-    const post = (kind: SubscriptionKind, name: string, listeners: Iterable<MessageTarget>): void => {
+    const post = (head: readonly string[], listeners: Iterable<MessageTarget>): void => {
       for (const target of listeners)
-        this.#outbox.post(messageOf({ kind, name, channel, text: messageFor(target.link ?? {}) }), [target]);
+        this.#outbox.post(messageOf([...head, channel, messageFor(target.link ?? {})]), [target]);
     };
-    post("channel", channel, this.#listeners.channel.get(channel) ?? []);
+    post(["message"], this.#listeners.channel.get(channel) ?? []);
     for (const [pattern, matching] of this.#listeners.pattern)
-      if (matchesGlob(pattern, channel)) post("pattern", pattern, matching);
+      if (matchesGlob(pattern, channel)) post(["pmessage", pattern], matching);
   }
 }
 
@@ -108,15 +102,9 @@ function plainClients(listeners: Iterable<MessageTarget>): Iterable<MessageTarge
   return [...listeners].filter(({ followsRedirects }) => followsRedirects !== true);
 }
 
-function messageOf(publication: Publication): PushMessage {
-  const { channel, kind, name, text } = publication;
-  const message = new PushMessage((reply) => {
-    reply.push(kind === "pattern" ? 4 : 3);
-    reply.bulk(messageTypes[kind]);
-    if (kind === "pattern") reply.bulk(name);
-    reply.bulk(channel);
-    reply.bulk(text);
+function messageOf(parts: readonly string[]): PushMessage {
+  return new PushMessage((reply) => {
+    reply.push(parts.length);
+    for (const part of parts) reply.bulk(part);
   });
-  message.publication = publication;
-  return message;
 }

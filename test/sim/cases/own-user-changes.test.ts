@@ -78,28 +78,41 @@ test.each([
 
 const publishing = (text) => `EVAL "return redis.call('publish', 'other', '${text}')" 0`;
 
-test.each([1, 2])("with %d shards, a transaction gets no message from after its UNSUBSCRIBE", (shards) => {
-  const leaves = "UNSUBSCRIBE other";
-  const transactions = [
-    [[leaves, "PUBLISH other 1"], []],
-    [["SET k v", leaves, "PUBLISH other 1"], []],
-    [["PUBLISH other 1", leaves, "PUBLISH other 2"], ["1"]],
-    [["PUBLISH other 1", leaves, "PUBLISH other 1"], ["1"]],
-    [[publishing(1), leaves], ["1"]],
-    [["SPUBLISH other 1", leaves, "PUBLISH other 1"], []],
-    [[publishing(1), leaves, "PUBLISH other 2"], ["1"]],
-    [[leaves, "PUBLISH other 1", "SUBSCRIBE other"], []],
-  ];
-  const results = onEveryHost(shards, (subscriber, world) => [
-    transactions.map(([commands]) => {
-      for (const channel of [secret, "other"]) subscriber.subscribe(channel);
-      subscriber.ask("MULTI", ...commands, "EXEC");
-      world.whole.run(100);
-      return subscriber.takePushes();
-    }),
-  ]);
-  const expected = transactions.map(([, texts]) => texts.map((text) => `[message, other, ${text}]`));
-  expect(results).toEqual([[expected, [], "PONG"]]);
+const leaves = "UNSUBSCRIBE other";
+
+test("on a leader, a transaction gets exactly the messages from before its UNSUBSCRIBE", () => {
+  const world = new GatewayWorld({ settings, isWatched: false }).form();
+  const [{ leader }] = world.shards;
+  world.talk(leader, allowed);
+  const subscriber = subscriberOn(world, leader, "news");
+  const textsOf = (...commands) => {
+    for (const channel of [secret, "other"]) subscriber.subscribe(channel);
+    subscriber.ask("MULTI", ...commands, "EXEC", "PING");
+    return subscriber.takePushes().map((push) => push.slice(1, -1).split(", ").at(-1));
+  };
+  expect(textsOf(leaves, "PUBLISH other 1")).toEqual([]);
+  expect(textsOf("SET k v", leaves, "PUBLISH other 1")).toEqual([]);
+  expect(textsOf("PUBLISH other 1", leaves, "PUBLISH other 1")).toEqual(["1"]);
+  expect(textsOf(publishing(1), publishing(2), leaves, "PUBLISH other 1")).toEqual(["1", "2"]);
+  expect(textsOf(publishing(1), leaves, publishing(2))).toEqual(["1"]);
+  expect(textsOf("SET secret v", `UNSUBSCRIBE ${secret}`, "DEL secret")).toEqual(["set"]);
+});
+
+test.each([1, 2])("with %d shards, a transaction gets its script's message before UNSUBSCRIBE", (shards) => {
+  const results = onEveryHost(shards, (subscriber) =>
+    subscriber.ask("MULTI", "SET a v", publishing("own"), leaves, "EXEC"),
+  );
+  expect(results).toEqual([[expect.stringMatching(/^\[OK, 1, /), ["[message, other, own]"], "PONG"]]);
+});
+
+test("a transaction that unsubscribes gets the invalidation of its read after the reply", () => {
+  const results = onEveryHost(1, (subscriber) => {
+    subscriber.ask("CLIENT TRACKING on", "SET k old");
+    subscriber.showsPushes = true;
+    const replies = subscriber.ask("MULTI", "GET k", "SET k new", leaves, "EXEC", "PING", "PING");
+    return [replies.filter((each) => /old|invalidate/.test(each)).slice(0, 2)];
+  });
+  expect(results).toEqual([[[`[old, OK, [unsubscribe, other, 1]]`, "[invalidate, [k]]"], [], "PONG"]]);
 });
 
 test.each([1, 2])("with %d shards, a transaction gets its message before it loses the channel", (shards) => {

@@ -537,7 +537,8 @@ export class ShardQueues {
     const obstacle = this.client.access.refusalAfterWait(sent) ?? obstacleTo(local, sent);
     if (obstacle === null) return submit(local, sent);
     this.#isHeldHere = obstacle === mustWait;
-    if (obstacle === mustWait) return false;
+    // An earlier command may yet be returned, and is not sent again once a later write has its reply.
+    if (obstacle === mustWait || (this.#isOrdered && this.#placeOf.size > 1)) return false;
     this.answered(sent, Buffer.from(`-${obstacle}\r\n`, "latin1"));
     return true;
   }

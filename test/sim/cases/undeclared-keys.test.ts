@@ -80,3 +80,22 @@ test("an undeclared key needs the same permission as on one shard", () => {
   const talk = world.connect("an1", "AUTH app x");
   expect(talk.ask(`EVAL "return redis.call('GET', '{b}secret')" 0`)[0]).toContain("permissions");
 });
+
+test("a script runs again with its key, although the leader refuses the write behind it", () => {
+  const world = new StandaloneWorld([1, 1]);
+  const talk = world.connect("an1", "SET {b}x 1");
+  const megabyte = 2 ** 20;
+  Object.assign(world.whole.machine("an1").memory, {
+    limitBytes: 1000 * megabyte,
+    otherBytes: 970 * megabyte,
+  });
+  world.whole.run(1000);
+  // After the first script has run again, the second one and the write reach the leader together.
+  const scripts = ["GET", "STRLEN"].map((name) => `EVAL "return redis.call('${name}', ARGV[1])" 1 {a}k {b}x`);
+  expect(talk.ask(...scripts, "SET {a}k v", "STRLEN {a}k")).toEqual([
+    "1",
+    "1",
+    expect.stringMatching(/^-OOM /),
+    "0",
+  ]);
+});

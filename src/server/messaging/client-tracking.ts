@@ -87,7 +87,11 @@ export class ClientTracking implements TrackingPort, Author {
   /** Remembers the keys, and returns those that the client must not keep. `beganAt` is null if no change can have followed the reads. */
   #keep({ current, rewritten }: ReportedReads, beganAt: number | null): string[] {
     const tracking = this.#tracking;
-    const stale = new Set(this.noLoop || this.isBroadcast ? [] : rewritten);
+    // A broadcast follows the answer, unless this node has applied the change before it got the answer.
+    const isUntold = (key: string): boolean =>
+      !this.isBroadcast ||
+      (beganAt !== null && this.#coversKey(key) && tracking.recent.hasChangedSince(beganAt, key, null));
+    const stale = new Set(this.noLoop ? [] : rewritten.filter(isUntold));
     for (const key of current) {
       if (this.isBroadcast && !this.#coversKey(key)) continue;
       const hasChanged =

@@ -140,3 +140,22 @@ test("lowering tracking-table-max-keys invalidates the oldest keys at once", () 
     expect(replies).toEqual(["OK", "[invalidate, [1]]", "PONG"]);
   }
 });
+
+test("with BCAST, a key that a transaction has read and changed is invalidated after the reply", () => {
+  const { world, entrances } = worldOf(1);
+  // A follower then often applies the entry before the leader's reply arrives.
+  const { network } = world.whole;
+  network.character = { ...network.character, slowEvery: 3, slowMsMax: 20 };
+  for (const entrance of entrances)
+    for (let round = 0; round < 15; round++) {
+      const cache = world.talk(entrance, "HELLO 3", "SET k old", "CLIENT TRACKING ON BCAST");
+      world.whole.run(100 + round);
+      cache.showsPushes = true;
+      cache.ask("MULTI", "GET k", "SET k new");
+      expect(cache.ask("EXEC").at(-1)).toBe("[old, OK]");
+      cache.showsPushes = false;
+      world.whole.run(100);
+      expect([entrance.name, cache.takePushes()]).toEqual([entrance.name, ["[invalidate, [k]]"]]);
+      cache.ask("QUIT");
+    }
+});

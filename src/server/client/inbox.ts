@@ -35,7 +35,7 @@ export class Inbox implements InboxPort, TrackingClient {
   isMonitor = false;
   /** It has changed its subscriptions or tracked keys, and not all nodes know yet: its replies and most of its commands wait. */
   awaitsReport = false;
-  #afterReports: (() => void) | null = null;
+  readonly #afterReports: (() => void)[] = [];
   #reportsAwaited = 0;
   /** How many of those waits are for its own messages to reach the other shards. */
   relaysAwaited = 0;
@@ -176,9 +176,7 @@ export class Inbox implements InboxPort, TrackingClient {
     const isWaiting = begin(() => {
       this.awaitsReport = --this.#reportsAwaited > 0;
       if (this.awaitsReport) return;
-      const then = this.#afterReports;
-      this.#afterReports = null;
-      then?.();
+      for (const then of this.#afterReports.splice(0)) then();
       this.#client.connection.messageWritten();
       this.#client.connection.resume();
     });
@@ -352,7 +350,7 @@ export class Inbox implements InboxPort, TrackingClient {
 
   /** Calls `then` when `awaitsReport` has ended, before the client's next command. */
   afterReports(then: () => void): void {
-    this.#afterReports = then;
+    this.#afterReports.push(then);
   }
 
   /** Another node has run the client's script or transaction. This node's monitors see the calls in its report, or else the queued ones. */

@@ -41,6 +41,8 @@ export class SubstituteCall implements Requester {
   #limits: ReplyLimits | null = null;
   #later: LaterReply | null = null;
   #remainder: Remainder | null = null;
+  /** The request, until the client's messages are held behind its reply. */
+  #unheld: Request | null = null;
 
   constructor(
     client: Client,
@@ -77,8 +79,14 @@ export class SubstituteCall implements Requester {
   }
 
   get innerCallEnded(): (() => void) | undefined {
-    const { inbox } = this.#client;
-    return inbox.subscriber.isActive ? () => inbox.outbox.mark() : undefined;
+    const { inbox, transaction } = this.#client;
+    if (!inbox.subscriber.isActive && !transaction.concernsConnection) return undefined;
+    return () => {
+      // A blocked client that the transaction serves is answered first, which sends all messages.
+      if (this.#unheld !== null) inbox.holdBehind(this.#unheld);
+      this.#unheld = null;
+      inbox.outbox.mark();
+    };
   }
 
   get isClosed(): boolean {
@@ -95,6 +103,7 @@ export class SubstituteCall implements Requester {
 
   /** The node has taken the request: the client waits from now on. */
   began(request: Request): void {
+    this.#unheld = request;
     this.#later = this.#client.answerLater();
     this.#client.wait.isForwarding = true;
     this.#client.wait.isForWrite = request.isWrite;

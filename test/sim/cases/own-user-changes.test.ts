@@ -98,6 +98,25 @@ test("on a leader, a transaction gets exactly the messages from before its UNSUB
   expect(textsOf("SET secret v", `UNSUBSCRIBE ${secret}`, "DEL secret")).toEqual(["set"]);
 });
 
+test("on a leader, a transaction's message follows its reply, also if it serves a blocked client", () => {
+  const world = new GatewayWorld({ settings, isWatched: false }).form();
+  const [{ leader }] = world.shards;
+  world.talk(leader, allowed).send("BLPOP jobs 0");
+  const subscriber = subscriberOn(world, leader, "news");
+  subscriber.showsPushes = true;
+  const replies = subscriber.ask("MULTI", "RPUSH jobs 1", "PUBLISH news own", "PING", "EXEC", "ECHO next");
+  expect(replies.slice(4)).toEqual(["[1, 1, PONG]", "[message, news, own]", "next"]);
+});
+
+test("on a leader, a transaction's first subscription gets its later message beside another subscriber", () => {
+  const world = new GatewayWorld({ settings, isWatched: false }).form();
+  const [{ leader }] = world.shards;
+  const client = world.talk(leader, allowed, "HELLO 3");
+  subscriberOn(world, leader, "news");
+  client.ask("MULTI", "PUBLISH news early", "SUBSCRIBE news", "PUBLISH news late", "EXEC", "PING");
+  expect(client.takePushes()).toEqual(["[message, news, late]"]);
+});
+
 test.each([1, 2])("with %d shards, a transaction gets its script's message before UNSUBSCRIBE", (shards) => {
   const results = onEveryHost(shards, (subscriber) =>
     subscriber.ask("MULTI", "SET a v", publishing("own"), leaves, "EXEC"),

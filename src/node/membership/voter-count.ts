@@ -42,6 +42,8 @@ interface Follower extends Member {
   readonly isDead: boolean;
   /** It could vote without slowing the cluster down. */
   readonly isReady: boolean;
+  /** It may be ready, but this node has led too briefly to know. */
+  readonly isUnknown: boolean;
   /** It is shutting down. */
   readonly isLeaving: boolean;
 }
@@ -121,6 +123,7 @@ export class VoterCount {
     const own = membership.members.find((each) => each.id === id);
     if (own?.voting !== true) return true;
     const followers = this.#followers();
+    if (followers.some((each) => each.isUnknown && !each.voting && !isReplica(each))) return false;
     const awaitsLearner = followers.some(
       ({ isReady, staysLearner, voting }) => isReady && !voting && staysLearner !== true,
     );
@@ -157,7 +160,7 @@ export class VoterCount {
     const own = membership.members.find((each) => each.id === id);
     const isLeaving = this.#isLeaving(id);
     if (own === undefined || (!isLeaving && id !== this.#standInId)) return followers;
-    return [{ ...own, silentMs: 0, isDead: false, isReady: true, isLeaving }, ...followers];
+    return [{ ...own, silentMs: 0, isDead: false, isReady: true, isUnknown: false, isLeaving }, ...followers];
   }
 
   #isLeaving(id: NodeId): boolean {
@@ -171,10 +174,8 @@ export class VoterCount {
 
   #followers(): Follower[] {
     const { clock, config, member } = this.#options;
-    const timeoutMs = Math.max(
-      config.get("dead-member-timeout") || Infinity,
-      deadTimeoutsMin * config.get("election-timeout"),
-    );
+    const deadMsMin = deadTimeoutsMin * config.get("election-timeout");
+    const timeoutMs = Math.max(config.get("dead-member-timeout") || Infinity, deadMsMin);
     const peers = member.raft.peers();
     return member.raft.membership.members.flatMap((each) => {
       const peer = peers.find(({ id }) => id === each.id);
@@ -188,6 +189,7 @@ export class VoterCount {
           silentMs,
           isDead: silentMs >= timeoutMs,
           isReady: isReady && (each.voting || !isLeaving),
+          isUnknown: peer.matchIndex === 0 && !isLeaving && silentMs < deadMsMin,
           isLeaving,
         },
       ];

@@ -147,6 +147,15 @@ describe.each(["yes", "no"])("with leave-on-shutdown %s", (leaves) => {
     world.expectCall(world.leader.name, ["INCR", "k"], /^1$/);
   });
 
+  test("voters that shut down wait for the spares that have yet to answer the new leader", () => {
+    const world = formed(5, {}, settings);
+    world.run(1000);
+    const stallMs = world.machine("n1").process.config.get("election-timeout") / 2;
+    for (const name of ["n4", "n5"]) world.machine(name).process.standStill(stallMs);
+    terminate(world, ["n1", "n2"]);
+    expectMembers(world, [...left(["n1", "n2"]), "n3", "n4", "n5"].join(" "));
+  });
+
   test("a spare that shuts down with a voter does not get its vote", () => {
     const world = formed(5, {}, settings);
     world.run(1000);

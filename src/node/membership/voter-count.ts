@@ -18,6 +18,7 @@ import type { Config } from "../../config/config.ts";
 import { type Administration } from "./administration.ts";
 import { isCurrent, isDataVoter, type Leader } from "./copies.ts";
 import { vacancyCount } from "./majority.ts";
+import type { Transport } from "../../peer/transport.ts";
 import type { MembershipChange } from "../../raft/membership.ts";
 import { type Member, type Membership, type NodeId, witnessCountOf } from "../../raft/types.ts";
 import { describeMember } from "./cluster-view.ts";
@@ -31,6 +32,7 @@ export interface VoterCountOptions {
     readonly awaitsVoters: boolean;
     readonly disposition: string;
     readonly ticks: { readonly isCatchingUp: boolean };
+    readonly transport: Pick<Transport, "statistics">;
     wake(): void;
   };
 }
@@ -42,7 +44,7 @@ interface Follower extends Member {
   readonly isDead: boolean;
   /** It could vote without slowing the cluster down. */
   readonly isReady: boolean;
-  /** It may be ready, but this node has led too briefly to know. */
+  /** It is connected and may be ready, but this node has led too briefly to know. */
   readonly isUnknown: boolean;
   /** It is shutting down. */
   readonly isLeaving: boolean;
@@ -123,7 +125,9 @@ export class VoterCount {
     const own = membership.members.find((each) => each.id === id);
     if (own?.voting !== true) return true;
     const followers = this.#followers();
-    if (followers.some((each) => each.isUnknown && !each.voting && !isReplica(each))) return false;
+    const maySucceed = (each: Follower): boolean =>
+      !each.voting && !isReplica(each) && each.isWitness === own.isWitness;
+    if (followers.some((each) => each.isUnknown && maySucceed(each))) return false;
     const awaitsLearner = followers.some(
       ({ isReady, staysLearner, voting }) => isReady && !voting && staysLearner !== true,
     );
@@ -183,13 +187,15 @@ export class VoterCount {
       const silentMs = clock.monotonicMs() - peer.heardMs;
       const isReady = isCurrent(peer, member, this.#options) && !peer.full && !peer.loading;
       const isLeaving = this.#isLeaving(each.id);
+      const isNew = peer.matchIndex === 0 && peer.state === "probe" && !peer.full;
+      const isLinked = member.transport.statistics(each.id)?.state === "connected";
       return [
         {
           ...each,
           silentMs,
           isDead: silentMs >= timeoutMs,
           isReady: isReady && (each.voting || !isLeaving),
-          isUnknown: peer.matchIndex === 0 && !isLeaving && silentMs < deadMsMin,
+          isUnknown: isNew && isLinked && !isLeaving && silentMs < deadMsMin,
           isLeaving,
         },
       ];

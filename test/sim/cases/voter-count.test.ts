@@ -191,6 +191,14 @@ test("a cluster with spares that is stopped as a whole starts again with all wri
   expect(membersOf(world).match(/:spare/g)).toHaveLength(2);
 });
 
+test("a leader that shuts down does not wait for a spare that is down", () => {
+  const world = formed(4, {}, { "dead-member-timeout": "0" });
+  world.machine("n4").kill();
+  world.run(2000);
+  const timeoutMs = world.leader.process.config.get("election-timeout");
+  expect(terminate(world, [world.leader.name])).toBeLessThan(timeoutMs);
+});
+
 test("a voter does not wait for a spare that is down, or for one of another role", () => {
   const world = formed(5, { n5: witness }, { "dead-member-timeout": "0" });
   world.machine("n4").kill();

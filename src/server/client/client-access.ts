@@ -160,13 +160,16 @@ export class ClientAccess implements ClientAccessPort {
     return this.awaitsConfirmation;
   }
 
-  /** As `refusalOf`, for a data command that was allowed before it waited on this node. */
-  refusalAfterWait({ args, dbIndex }: Pick<Call, "args" | "dbIndex">): string | null {
+  /** As `refusalOf`, for a data command that was allowed before it waited on this node. Only a final refusal is recorded in ACL LOG. */
+  refusalAfterWait(
+    { args, dbIndex }: Pick<Call, "args" | "dbIndex">,
+    isFinal: boolean = true,
+  ): string | null {
     if (this.isUnrestricted) return null;
     const found = this.#client.context.commands.lookup(args);
     if (found.kind === "error" || found.isForNodes) return null;
     const denial = this.#access.denialFor(this.#identity, found, args, dbIndex);
-    if (denial !== null) this.#note(denial, found, args);
+    if (denial !== null && isFinal) this.#note(denial, found, args);
     return denial?.text ?? null;
   }
 

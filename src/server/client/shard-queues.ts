@@ -534,11 +534,12 @@ export class ShardQueues {
     const { local, node } = this.#options;
     const { disposition } = node;
     if (disposition !== "serve" || local === null) return disposition === "proxy" && node.submitProxied(sent);
-    const obstacle = this.client.access.refusalAfterWait(sent) ?? obstacleTo(local, sent);
+    // An earlier command may yet be returned, and is not sent again once a later write has its reply.
+    const mayRefuse = !this.#isOrdered || this.#placeOf.size === 1;
+    const obstacle = this.client.access.refusalAfterWait(sent, mayRefuse) ?? obstacleTo(local, sent);
     if (obstacle === null) return submit(local, sent);
     this.#isHeldHere = obstacle === mustWait;
-    // An earlier command may yet be returned, and is not sent again once a later write has its reply.
-    if (obstacle === mustWait || (this.#isOrdered && this.#placeOf.size > 1)) return false;
+    if (obstacle === mustWait || !mayRefuse) return false;
     this.answered(sent, Buffer.from(`-${obstacle}\r\n`, "latin1"));
     return true;
   }

@@ -87,12 +87,10 @@ export class ClientTracking implements TrackingPort, Author {
   /** Remembers the keys, and returns those that the client must not keep. `beganAt` is null if no change can have followed the reads. */
   #keep({ current, rewritten }: ReportedReads, beganAt: number | null): string[] {
     const tracking = this.#tracking;
-    // A broadcast follows the answer, unless this node has applied the change before it got the answer.
-    const isUntold = (key: string): boolean =>
-      !this.isBroadcast ||
-      (beganAt !== null && this.#coversKey(key) && tracking.recent.hasChangedSince(beganAt, key, null));
-    const stale = new Set(this.noLoop ? [] : rewritten.filter(isUntold));
-    for (const key of current) {
+    const changed = this.noLoop ? [] : rewritten;
+    const stale = new Set(this.isBroadcast ? [] : changed);
+    // The broadcast of the call's own change may precede the answer, or never come, like that of any other change.
+    for (const key of this.isBroadcast ? [...current, ...changed] : current) {
       if (this.isBroadcast && !this.#coversKey(key)) continue;
       const hasChanged =
         beganAt !== null && tracking.recent.hasChangedSince(beganAt, key, this.noLoop ? this : null);

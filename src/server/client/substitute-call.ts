@@ -41,8 +41,6 @@ export class SubstituteCall implements Requester {
   #limits: ReplyLimits | null = null;
   #later: LaterReply | null = null;
   #remainder: Remainder | null = null;
-  /** The request, until the client's messages are held behind its reply. */
-  #unheld: Request | null = null;
 
   constructor(
     client: Client,
@@ -79,13 +77,12 @@ export class SubstituteCall implements Requester {
   }
 
   get innerCallEnded(): (() => void) | undefined {
-    const { inbox, transaction } = this.#client;
-    if (!inbox.subscriber.isActive && !transaction.concernsConnection) return undefined;
+    const client = this.#client;
+    if (!client.getsPushes && !client.transaction.concernsConnection) return undefined;
     return () => {
-      // A blocked client that the transaction serves is answered first, which sends all messages.
-      if (this.#unheld !== null) inbox.holdBehind(this.#unheld);
-      this.#unheld = null;
-      inbox.outbox.mark();
+      // A blocked client that the transaction serves is answered first, which sends all pushes. This holds the client's own.
+      client.mayWait = false;
+      client.inbox.outbox.mark();
     };
   }
 
@@ -103,7 +100,6 @@ export class SubstituteCall implements Requester {
 
   /** The node has taken the request: the client waits from now on. */
   began(request: Request): void {
-    this.#unheld = request;
     this.#later = this.#client.answerLater();
     this.#client.wait.isForwarding = true;
     this.#client.wait.isForWrite = request.isWrite;
@@ -136,6 +132,7 @@ export class SubstituteCall implements Requester {
   }
 
   takeBack(request: Request): void {
+    this.#client.mayWait = true;
     this.#client.inbox.cameBack(request);
     this.#client.wait.isForwarding = false;
     this.#ended(this);
@@ -151,6 +148,7 @@ export class SubstituteCall implements Requester {
       return;
     }
     this.#limits?.release(this.#client);
+    this.#client.mayWait = true;
     const { access, dbIndex, inbox, transaction } = this.#client;
     this.#client.wait.isForwarding = false;
     this.#ended(this);

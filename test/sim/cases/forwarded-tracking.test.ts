@@ -159,3 +159,12 @@ test("with BCAST, a key that a transaction has read and changed is invalidated a
       cache.ask("QUIT");
     }
 });
+
+test("a transaction's invalidation follows its reply, also if it serves a blocked client", () => {
+  const { world, leader } = worldOf(1);
+  world.talk(leader).send("BLPOP jobs 0");
+  const cache = world.talk(leader, "HELLO 3", "CLIENT TRACKING ON", "GET k");
+  cache.showsPushes = true;
+  const replies = cache.ask("MULTI", "SET k 1", "RPUSH jobs 1", "PING", "EXEC", "ECHO next");
+  expect(replies.slice(4)).toEqual(["[OK, 1, PONG]", "[invalidate, [k]]", "next"]);
+});

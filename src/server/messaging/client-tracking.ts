@@ -89,8 +89,8 @@ export class ClientTracking implements TrackingPort, Author {
     const tracking = this.#tracking;
     const changed = this.noLoop ? [] : rewritten;
     const stale = new Set(this.isBroadcast ? [] : changed);
-    // The broadcast of the call's own change may precede the answer, or never come, like that of any other change.
-    for (const key of this.isBroadcast ? [...current, ...changed] : current) {
+    // If another node has answered, the broadcast of the call's own change may precede the answer, or never come.
+    for (const key of this.isBroadcast && beganAt !== null ? [...current, ...changed] : current) {
       if (this.isBroadcast && !this.#coversKey(key)) continue;
       const hasChanged =
         beganAt !== null && tracking.recent.hasChangedSince(beganAt, key, this.noLoop ? this : null);

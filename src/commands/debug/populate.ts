@@ -35,7 +35,7 @@ export function populate(context: LocalContext, args: readonly string[]): void {
   if (count === null || count < 0 || size === null || size < 0) return reply.error(errors.notPositive);
   if (size > config.get("proto-max-bulk-len")) return reply.error(errors.stringTooLong);
   // It would run after the transaction's other commands, which would not see the keys.
-  if (!client.mayWait) return reply.error(errors.notInTransaction);
+  if (client.isInExec) return reply.error(errors.notInTransaction);
   if (cluster.keyspace === null) return reply.error(errors.noCluster);
   const [prefix = ""] = (args[3] ?? "key").split("\0", 1);
   new Populator(context, { count: Number(count), prefix, valueBytes: Number(size) }).continue();

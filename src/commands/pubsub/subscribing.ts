@@ -65,7 +65,7 @@ const ssubscribe = localCommand({
   channels: "all",
   run(context, args) {
     // Its answers could not be told from those of a transaction. That SUBSCRIBE may do it is older than this rule.
-    if (!context.client.mayWait) return context.reply.error(errors.shardSubscribeInTransaction);
+    if (context.client.isInExec) return context.reply.error(errors.shardSubscribeInTransaction);
     const refusal = refusalOf(context, args.slice(1));
     if (refusal !== null) return context.reply.error(refusal);
     listen(context, args, "shard");

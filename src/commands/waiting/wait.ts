@@ -68,7 +68,7 @@ function waitFor(
   if (error !== null) return reply.error(error);
   const later = client.answerLater();
   // Within a transaction nobody waits.
-  const enough = client.mayWait ? wanted : 0;
+  const enough = client.isInExec ? 0 : wanted;
   cluster.waitForCopies(client, enough, Number(timeoutMs), (count) =>
     later.answer((answer) => write(answer, count)),
   );

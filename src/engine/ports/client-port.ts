@@ -126,8 +126,8 @@ export interface ClientPort {
   dismiss(): void;
   /** Its user may no longer have the subscriptions that `isLost` names. If it has one, it gets no further message there, and is dismissed. */
   loseChannels(isLost: (kind: SubscriptionKind, name: string) => boolean): void;
-  /** False inside a transaction, where a command must not block. */
-  readonly mayWait: boolean;
+  /** Its transaction is running, or the reply is being written. Meanwhile no command may block, and pushes are held. */
+  readonly isInExec: boolean;
   /** Answers with a reply that is already encoded in the client's protocol; the bytes are valid only during the call. */
   pass(encoded: Uint8Array): void;
   /**

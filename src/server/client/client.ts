@@ -84,7 +84,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
   isDismissed = false;
   noEvict = false;
   noTouch = false;
-  mayWait = true;
+  isInExec = false;
   hasWrittenHome = false;
   readOnly = false;
   /** It has sent commands that only cluster clients send, so it understands MOVED. */
@@ -200,7 +200,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
     this.inbox.subscriber.clear();
     this.closeAfterReplies();
     // No command of a transaction blocks, so the rest of its reply is about to come.
-    if (this.wait.isForOthers && this.mayWait && !this.wait.isForWrite) this.connection.abandon();
+    if (this.wait.isForOthers && !this.isInExec && !this.wait.isForWrite) this.connection.abandon();
   }
 
   loseChannels(isLost: (kind: SubscriptionKind, name: string) => boolean): void {
@@ -226,7 +226,7 @@ export class Client implements ClientPort, QueueOwner, Requester {
         write(this.#out.reply);
         this.#out.countErrors();
         goOn?.();
-        if (this.wait.isForWrite && this.mayWait && !this.wait.isForLater) {
+        if (this.wait.isForWrite && !this.isInExec && !this.wait.isForLater) {
           if (this.inbox.subscriber.isActive) this.inbox.sendPosted();
           this.wait.isForWrite = false;
           this.checkChannels();
@@ -242,9 +242,9 @@ export class Client implements ClientPort, QueueOwner, Requester {
   }
 
   runInOrder(locals: readonly PlacedCommand[], encoded: readonly Uint8Array[]): void {
-    this.mayWait = false;
+    this.isInExec = true;
     answerInOrder(this, locals, encoded, () => {
-      this.mayWait = true;
+      this.isInExec = false;
       this.inbox.release();
     });
   }

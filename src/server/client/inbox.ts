@@ -103,7 +103,7 @@ export class Inbox implements InboxPort, TrackingClient {
 
   send(message: PushMessage): void {
     // The replies of a transaction are being written, and one of them is still to come: the message must not appear between them.
-    if (this.#client.mayWait && (this.#held.length === 0 || message.isInvalidation)) this.#write(message);
+    if (!this.#client.isInExec && (this.#held.length === 0 || message.isInvalidation)) this.#write(message);
     else if (!message.isInvalidation) this.#held.push(message);
     else this.#held.splice(this.#freeCount, 0, message);
   }
@@ -124,7 +124,7 @@ export class Inbox implements InboxPort, TrackingClient {
     if (held.length === 0) return;
     const endedAt = ended === null ? -1 : held.indexOf(ended);
     if (endedAt >= 0) held.splice(endedAt, 1);
-    if (!this.#client.mayWait) return;
+    if (this.#client.isInExec) return;
     const free = held.splice(0, this.#freeCount);
     // After HELLO 2 in the transaction, a client without subscriptions would take a message for its next reply.
     if (this.protocol === 2 && !this.isRestricted) return;

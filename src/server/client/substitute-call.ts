@@ -81,7 +81,7 @@ export class SubstituteCall implements Requester {
     if (!client.getsPushes && !client.transaction.concernsConnection) return undefined;
     return () => {
       // A blocked client that the transaction serves is answered first, which sends all pushes. This holds the client's own.
-      client.mayWait = false;
+      client.isInExec = true;
       client.inbox.outbox.mark();
     };
   }
@@ -132,7 +132,7 @@ export class SubstituteCall implements Requester {
   }
 
   takeBack(request: Request): void {
-    this.#client.mayWait = true;
+    this.#client.isInExec = false;
     this.#client.inbox.cameBack(request);
     this.#client.wait.isForwarding = false;
     this.#ended(this);
@@ -148,7 +148,7 @@ export class SubstituteCall implements Requester {
       return;
     }
     this.#limits?.release(this.#client);
-    this.#client.mayWait = true;
+    this.#client.isInExec = false;
     const { access, dbIndex, inbox, transaction } = this.#client;
     this.#client.wait.isForwarding = false;
     this.#ended(this);

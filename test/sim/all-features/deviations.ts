@@ -459,9 +459,13 @@ export class Causes {
       );
     const untilEnd = [connection.operations[0]?.sentMs ?? fromMs, connection.endedMs];
     const wasUserDeleted = this.had("revocation", untilEnd);
-    const isClosedByOperator = wasUserDeleted || this.had("kill", untilEnd, connection.name);
+    const isClosedAsInRedis =
+      wasUserDeleted ||
+      this.had("kill", untilEnd, connection.name) ||
+      this.had("client limit", [fromMs, toMs], connection.target);
+    // A node or gateway that closes a connection for a reason of its own knows what it has not sent.
     const isSpared =
-      operation?.reply === null && !connection.hasLeft && losses.length === 0 && !isClosedByOperator;
+      operation?.reply === null && !connection.hasLeft && losses.length === 0 && !isClosedAsInRedis;
     // A client that has got TIMEOUT has not gone, so its element is put back unless its process dies.
     const isStillThere = operation?.reply != null && losses.length === 0;
     // A node or gateway that has sent nothing to a client that has gone knows that, and puts the element back.
@@ -473,8 +477,7 @@ export class Causes {
       isOnGateway: connection.target.startsWith("g"),
       had: (kind, host) => this.had(kind, [fromMs, toMs], host),
       isPatient: this.#times.isPatient,
-      isLossUnnoticed:
-        fromMs <= noticedMs && !isStillThere && !isUnsent && !(connection.hasEndedInput === true && isSpared),
+      isLossUnnoticed: fromMs <= noticedMs && !isStillThere && !isUnsent && !isSpared,
       isTargetLost: losses.some((cause) => cause.fromMs <= toMs),
       wasUserDeleted,
       isUserDeleted: this.had("revocation", [untilEnd[0], toMs]),

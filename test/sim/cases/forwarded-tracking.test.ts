@@ -162,9 +162,22 @@ test("with BCAST, a key that a transaction has read and changed is invalidated a
 
 test("a transaction's invalidation follows its reply, also if it serves a blocked client", () => {
   const { world, leader } = worldOf(1);
-  world.talk(leader).send("BLPOP jobs 0");
+  const worker = world.talk(leader);
+  worker.send("BLPOP jobs 0");
   const cache = world.talk(leader, "HELLO 3", "CLIENT TRACKING ON", "GET k");
   cache.showsPushes = true;
   const replies = cache.ask("MULTI", "SET k 1", "RPUSH jobs 1", "PING", "EXEC", "ECHO next");
   expect(replies.slice(4)).toEqual(["[OK, 1, PONG]", "[invalidate, [k]]", "next"]);
+  expect(worker.ask()).toEqual(["[jobs, 1]"]);
+});
+
+test("with BCAST, the leader does not invalidate a transaction's key again when it trims its table", () => {
+  const { world, leader } = worldOf(1);
+  const { cache, invalidated } = cacheAt(world, leader, "BCAST");
+  for (const key of ["a", "b"]) {
+    cache.ask("MULTI", `GET ${key}`, `SET ${key} 1`, "EXEC");
+    expect(invalidated()).toEqual([`[${key}]`]);
+  }
+  cache.ask("CONFIG SET tracking-table-max-keys 1");
+  expect(invalidated()).toEqual([]);
 });

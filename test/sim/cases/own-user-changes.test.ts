@@ -101,11 +101,13 @@ test("on a leader, a transaction gets exactly the messages from before its UNSUB
 test("on a leader, a transaction's message follows its reply, also if it serves a blocked client", () => {
   const world = new GatewayWorld({ settings, isWatched: false }).form();
   const [{ leader }] = world.shards;
-  world.talk(leader, allowed).send("BLPOP jobs 0");
+  const worker = world.talk(leader, allowed);
+  worker.send("BLPOP jobs 0");
   const subscriber = subscriberOn(world, leader, "news");
   subscriber.showsPushes = true;
   const replies = subscriber.ask("MULTI", "RPUSH jobs 1", "PUBLISH news own", "PING", "EXEC", "ECHO next");
   expect(replies.slice(4)).toEqual(["[1, 1, PONG]", "[message, news, own]", "next"]);
+  expect(worker.ask()).toEqual(["[jobs, 1]"]);
 });
 
 test("on a leader, a transaction's first subscription gets its later message beside another subscriber", () => {

@@ -73,7 +73,7 @@ export function changeMembership(before: Membership, change: MembershipChange): 
 }
 
 /** Such voters could commit an entry that no data node has. */
-function areMostWitnesses(voters: readonly Member[]): boolean {
+export function areMostWitnesses(voters: readonly Member[]): boolean {
   return 2 * voters.filter(({ isWitness }) => isWitness).length > voters.length;
 }
 

@@ -10,7 +10,8 @@
 //   a non-voting replica is dead                           it is removed once another has joined since its last answer, and is current
 //
 // The dead voter goes before its successor votes. In the other order, three voters would be four with a majority of three, and the
-// failure of the successor would stop the cluster.
+// failure of the successor would stop the cluster. No step may leave most votes with witnesses, so the order is the other one if half of the
+// voters are witnesses and the dead one is not.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -19,7 +20,7 @@ import { type Administration } from "./administration.ts";
 import { isCurrent, isDataVoter, type Leader } from "./copies.ts";
 import { vacancyCount } from "./majority.ts";
 import type { Transport } from "../../peer/transport.ts";
-import type { MembershipChange } from "../../raft/membership.ts";
+import { areMostWitnesses, type MembershipChange } from "../../raft/membership.ts";
 import { type Member, type Membership, type NodeId, witnessCountOf } from "../../raft/types.ts";
 import { describeMember } from "./cluster-view.ts";
 
@@ -102,13 +103,13 @@ export class VoterCount {
     const isDue = ({ isReady, isSpare }: Follower): boolean => isSpare === true && (isReady || vacancies > 0);
     if (followers.some(isDue) && (vacancies > 0 || followers.some(({ isReady }) => !isReady))) member.wake();
     const step =
-      replacement(followers) ??
+      replacement(followers, membership) ??
       this.#removal(followers) ??
       promotion(followers, membership, vacancies) ??
       (voterCountOf(membership) > config.get("voter-count")
-        ? demotion(this.#withSelf(followers), this.#standInId)
+        ? demotion(this.#withSelf(followers), membership, this.#standInId)
         : null) ??
-      (vacancies === 0 ? (relief(this.#withSelf(followers)) ?? this.#giveBack(followers)) : null);
+      (vacancies === 0 ? (relief(this.#withSelf(followers), membership) ?? this.#giveBack(followers)) : null);
     if (step !== null) this.#take(step);
   }
 
@@ -132,18 +133,20 @@ export class VoterCount {
       ({ isReady, staysLearner, voting }) => isReady && !voting && staysLearner !== true,
     );
     const hasSurplus = voterCountOf(membership) > config.get("voter-count");
-    return !awaitsLearner && !hasSurplus && (vacancies < 0 || successorOf(own, followers) === undefined);
+    const awaitsSpare = vacancies >= 0 && reliefOf(own, followers, membership) !== undefined;
+    return !awaitsLearner && !hasSurplus && !awaitsSpare;
   }
 
   #giveBack(followers: readonly Follower[]): Step | null {
     const { clock, member } = this.#options;
-    const { members } = member.raft.membership;
+    const { membership } = member.raft;
+    const { members } = membership;
     const nowMs = clock.monotonicMs();
     this.#standInId = 0;
     // A spare that is shutting down may have said so only to the former leader.
     if (this.#led.term !== member.raft.currentTerm)
       this.#led = { term: member.raft.currentTerm, sinceMs: nowMs };
-    for (const spare of followers.filter(({ isSpare }) => isSpare)) {
+    for (const spare of followers.filter((each) => each.isSpare && mayGainVote(each, membership))) {
       if (!spare.isReady) this.#unreadyMs.set(spare.id, nowMs);
       const newest = members.findLastIndex(
         ({ isWitness, voting }) => voting && isWitness === spare.isWitness,
@@ -236,11 +239,12 @@ export class VoterCount {
   }
 }
 
-function replacement(followers: readonly Follower[]): Step | null {
+function replacement(followers: readonly Follower[], membership: Membership): Step | null {
   for (const dead of followers.filter(({ isDead, voting }) => isDead && voting)) {
     const spare = successorOf(dead, followers);
     if (spare === undefined) continue;
     const text = `Replacing node ${silence(dead)}, by node ${describeMember(spare)}`;
+    if (!mayLoseVote(dead, membership)) return { change: { kind: "allow-promotion", id: spare.id }, text };
     return { change: { kind: "succeed", id: dead.id, by: spare.id, isTimedOut: true }, text };
   }
   return null;
@@ -252,10 +256,28 @@ function successorOf(voter: Member, followers: readonly Follower[]): Follower | 
   );
 }
 
+/** The spare that can vote beside `voter`, until that has given up its vote. */
+function reliefOf(
+  voter: Member,
+  followers: readonly Follower[],
+  membership: Membership,
+): Follower | undefined {
+  const spare = successorOf(voter, followers);
+  return spare !== undefined && mayGainVote(spare, membership) ? spare : undefined;
+}
+
+function mayGainVote(spare: Member, { members }: Membership): boolean {
+  return !areMostWitnesses([...members.filter(({ voting }) => voting), spare]);
+}
+
+function mayLoseVote(voter: Member, { members }: Membership): boolean {
+  return !areMostWitnesses(members.filter(({ id, voting }) => voting && id !== voter.id));
+}
+
 /** The successor votes before the voter goes, so that the majority is the same as without a handover if the successor fails. */
-function relief(members: readonly Follower[]): Step | null {
+function relief(members: readonly Follower[], membership: Membership): Step | null {
   for (const voter of members.filter(({ isLeaving, isReady, voting }) => isLeaving && isReady && voting)) {
-    const spare = successorOf(voter, members);
+    const spare = reliefOf(voter, members, membership);
     if (spare === undefined) continue;
     const text = `Promoting node ${describeMember(spare)}, because node ${describeMember(voter)} is shutting down`;
     return { change: { kind: "allow-promotion", id: spare.id }, text };
@@ -274,8 +296,8 @@ function promotion(followers: readonly Follower[], { members }: Membership, vaca
 }
 
 /** A voter that does not keep up goes first, then one that is shutting down, then the stand-in, then a witness, then the newest one. */
-function demotion(followers: readonly Follower[], standInId: NodeId): Step | null {
-  const voters = followers.filter(({ voting }) => voting);
+function demotion(followers: readonly Follower[], membership: Membership, standInId: NodeId): Step | null {
+  const voters = followers.filter((each) => each.voting && mayLoseVote(each, membership));
   const voter =
     voters.findLast(({ isReady }) => !isReady) ??
     voters.findLast(({ isLeaving }) => isLeaving) ??

@@ -206,3 +206,26 @@ test("a voter does not wait for a spare that is down, or for one of another role
   expect(terminate(world, ["n2"])).toBeLessThan(500);
   expectMembers(world, "n1 n2 n3 n4:spare n5:spare");
 });
+
+test("a witness hands its vote over while a data node is down, which a spare then replaces", () => {
+  const world = formed(5, { n3: witness, n4: witness });
+  world.run(1000);
+  world.machine("n2").cutPower();
+  world.run(deadMs / 2);
+  expect(terminate(world, ["n3"])).toBeLessThan(deadMs / 4);
+  expectMembers(world, "n1 n4 n5");
+});
+
+test("with two witnesses among four voters, a spare replaces a dead data node", () => {
+  const world = formed(5, { n3: witness, n4: witness }, { "voter-count": "4" });
+  expectMembers(world, "n1 n2 n3 n4 n5:spare");
+  world.machine("n2").cutPower();
+  expectMembers(world, "n1 n3 n4 n5");
+});
+
+test("with two witnesses among four voters, a third one gets its vote only after a dead one has gone", () => {
+  const world = formed(5, { n3: witness, n4: witness, n5: witness }, { "voter-count": "4" });
+  world.run(1000);
+  expect(terminate(world, ["n3"])).toBeLessThan(500);
+  expectMembers(world, "n1 n2 n4 n5");
+});

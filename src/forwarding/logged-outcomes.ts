@@ -55,11 +55,6 @@ export class LoggedOutcomes {
     for (const client of [...this.#clients.byRequester.values()]) {
       if (client.leader !== leader || client.outstanding.length === 0) continue;
       client.abandonArriving();
-      // A large read is not repeated for a client that has ended its input.
-      const isLargeRead =
-        client.link?.isReceiving(client.clientId) === true &&
-        client.outstanding.every(({ request }) => !request.isWrite);
-      if (isLargeRead && client.requester.hasGone?.() === true && client.outstanding.length === 0) continue;
       // The requests of a client that is lost already were not on this link, and a link that fails again and again must not extend its wait.
       if (!this.#clients.lost.has(client)) {
         if (hasFailed) giveUpSuspectedReads(client, leaderTerm);

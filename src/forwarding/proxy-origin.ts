@@ -43,7 +43,7 @@ export type LogPosition = Pick<SentWrite, "index" | "term">;
 /** This end of the link to a leader. */
 export type OriginLink = Pick<
   ProxySender,
-  "busyMs" | "clientClosed" | "isReceiving" | "pause" | "progressMs" | "replyReceived" | "request" | "rules"
+  "busyMs" | "clientClosed" | "pause" | "progressMs" | "replyReceived" | "request" | "rules"
 >;
 
 export interface ProxyOriginOptions {

@@ -120,11 +120,6 @@ export class ProxySender {
     return arePartsArriving || this.#link.isFrameArriving(beganMs, advancedMs);
   }
 
-  /** Whether a large reply to the client has begun to arrive. */
-  isReceiving(clientId: number): boolean {
-    return this.#receiver?.isReceiving(clientId) === true;
-  }
-
   /** What waits for all clients. */
   get queuedBytes(): number {
     return (this.#parts ?? this.#link).queuedBytes;

@@ -63,7 +63,6 @@ class Origin {
         return isSent;
       },
       clientClosed: (clientId) => void this.closed.push(clientId),
-      isReceiving: () => false,
       pause: () => undefined,
       progressMs: -Infinity,
       rules: rulesAt(featureLevel),

@@ -99,12 +99,18 @@ describe("a forwarding link", () => {
   });
 
   test("withdraws the incomplete reply of a client that has gone", () => {
-    const { answered, origin, reply, sender } = linked();
+    const { a, answered, reply, sender } = linked();
     reply(1, 1, 50 * megabyte);
-    while (!origin.isReceiving(1)) world.clock.advance(0.1);
+    while (a.listener.begun.size === 0) world.clock.advance(0.1);
     sender.drop(1);
     world.clock.advance(500);
-    expect([answered(), origin.isReceiving(1)]).toEqual([[], false]);
+    expect(answered()).toEqual([]);
+    const begunBytes = [];
+    a.listener.proxyResponses = (_, responses) =>
+      responses.forEach((part) => begunBytes.push(part.begunBytes));
+    reply(2, 2, 2 * megabyte);
+    world.clock.advance(500);
+    expect(begunBytes[0]).toBeWithin(2 * megabyte, 3 * megabyte);
   });
 
   test("returns a request as not executed if the link ends before its last part has left", () => {

@@ -15,7 +15,7 @@ export class RecordingListener implements TransportListener {
   readonly requests: { readonly session: ProxySession; readonly item: ProxyRequestItem }[] = [];
   /** The parts of a large reply are put together. */
   readonly responses: ProxyResponse[] = [];
-  readonly #begun = new Map<number, Uint8Array>();
+  readonly begun = new Map<number, Uint8Array>();
   onMessage: (message: Message) => void = () => undefined;
 
   message(message: Message, records: Uint8Array | null): void {
@@ -48,8 +48,8 @@ export class RecordingListener implements TransportListener {
   }
 
   #collect({ bytes, isFirst, offset, requestId, sizeBytes }: ReplyPart): void {
-    if (isFirst) this.#begun.set(requestId, new Uint8Array(sizeBytes));
-    const whole = this.#begun.get(requestId)!;
+    if (isFirst) this.begun.set(requestId, new Uint8Array(sizeBytes));
+    const whole = this.begun.get(requestId)!;
     whole.set(bytes, offset);
     if (offset + bytes.length === sizeBytes) this.responses.push({ kind: "reply", requestId, bytes: whole });
   }

@@ -44,11 +44,6 @@ export class PartReceiver {
     this.#begunBytesMax = begunBytesMax;
   }
 
-  /** Whether a message for the client has begun to arrive. */
-  isReceiving(clientId: number): boolean {
-    return this.#messages.has(clientId);
-  }
-
   /** Returns the message that the part completes, the part of a large reply, null for any other part, or what is wrong with the part. */
   take({ body, fields }: Frame): Pick<Frame, "body" | "fields"> | ReplyPart | string | null {
     const reader = new FieldReader(fields);

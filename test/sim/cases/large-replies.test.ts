@@ -414,3 +414,18 @@ long(test.each(kinds))(
     }
   },
 );
+
+test.each(["gateway", "follower"])(
+  "a client of a %s that has ended its input gets a large read whose leader is lost on the way",
+  (kind) => {
+    const site = worldOf(kind, { limitBytes: 1024 * megabyte });
+    site.leave(512 * megabyte);
+    site.whole.network.throttle(site.leader.name, site.entrance.name, 16);
+    const { client, all } = slowClient(site, "LRANGE {a}jobs 0 -1");
+    site.whole.run(300);
+    expect([client.endInput(), client.openCount]).toEqual([true, 1]);
+    site.whole.run(20);
+    site.leader.kill();
+    expect(all()).toEqual(["jobs"]);
+  },
+);

@@ -75,7 +75,8 @@ export function drawPlan(
     ...(hasWitness && !isLasting && { "witness-log-size": pick(random, ["64kb", "1gb"]) }),
     ...(pathFault === "new-addresses" && { "protected-mode": "no" }),
     ...(draw("cluster password", 15) && { "cluster-user": "node", "cluster-password": "of-nodes" }),
-    "script-max-steps": "10000000",
+    // A script that reads all large values takes a million steps for that, and may take a tenth of these.
+    "script-max-steps": "90000000",
   };
   const hasMoreNodes = !hasShards && draw("more nodes", 20);
   /** As in aged-cluster.ts. */

@@ -104,7 +104,7 @@ export class CallSource {
   /** A read of the key of the last write that was acknowledged. */
   readBack: Args | null = null;
   readonly #commands;
-  readonly #hasShards: boolean;
+  readonly hasShards: boolean;
   readonly #timeoutsMs: readonly number[];
   #uniqueCount = 0;
   #largeBytesLeft = 0;
@@ -135,7 +135,7 @@ export class CallSource {
       if (chance(random, group === "string" || group === "generic" ? 30 : group === "server" ? 20 : 10))
         groups.add(group);
     const percent = pick(random, [15, 40, 100]);
-    this.#hasShards = hasShards;
+    this.hasShards = hasShards;
     this.#timeoutsMs = pick(random, hasFewKeys ? timeoutSetsMs.slice(0, 3) : timeoutSetsMs);
     this.#commands = allCommands.flatMap((command) => {
       const { group, name } = command;
@@ -177,7 +177,7 @@ export class CallSource {
         let args = drawn;
         const command = commandOf(args);
         // Each shard has a clock of its own.
-        if (command === null || (expiresSoon && this.#hasShards)) continue;
+        if (command === null || (expiresSoon && this.hasShards)) continue;
         if (command.tips?.includes("nondeterministic_output") && !goesThroughLog(command)) continue;
         if (takingValues.has(command.name) && chance(random, 30)) return this.#enlarged(args, random);
         if (command.name === "xreadgroup" && chance(random, 60)) args = askingForNewEntries(args);
@@ -235,7 +235,7 @@ export class CallSource {
     const keys = calls.slice(0, this.keepsToSlots ? Infinity : declaredCount).flatMap(keysIn);
     const encoded = calls.flatMap((args) => [String(args.length), ...args]);
     // With these flags, `maxmemory` refuses a whole operation or nothing of it, and a refusal commits nothing.
-    const flags = `allow-cross-slot-keys${isInTransaction || this.#hasShards ? ",allow-oom" : ""}`;
+    const flags = `allow-cross-slot-keys${isInTransaction || this.hasShards ? ",allow-oom" : ""}`;
     const head = this.meetsMaxmemory ? `#!lua flags=${flags}\n` : "";
     return [
       "EVAL",

@@ -379,7 +379,11 @@ export class Client {
   }
 
   #transactionCalls(): Args[] {
-    return [...this.#innerCalls("no_multi"), ...(chance(this.#random, 15) ? [this.#script(true)] : [])];
+    const { features, source } = this.#audience;
+    // Below the rule `fixesPermissions`, a user that is deleted during the commit is denied only the calls of the script.
+    const mayRunInPart = source.isForUpgrade && source.hasShards && features.login.length > 0;
+    const calls = this.#innerCalls("no_multi");
+    return chance(this.#random, 15) && !mayRunInPart ? [...calls, this.#script(true)] : calls;
   }
 
   #script(isInTransaction: boolean): Args {

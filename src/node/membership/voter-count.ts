@@ -21,7 +21,7 @@ import { isCurrent, isDataVoter, type Leader } from "./copies.ts";
 import { vacancyCount } from "./majority.ts";
 import type { Transport } from "../../peer/transport.ts";
 import { areMostWitnesses, type MembershipChange } from "../../raft/membership.ts";
-import { type Member, type Membership, type NodeId, witnessCountOf } from "../../raft/types.ts";
+import { hasFinalRole, type Member, type Membership, type NodeId, witnessCountOf } from "../../raft/types.ts";
 import { describeMember } from "./cluster-view.ts";
 
 export interface VoterCountOptions {
@@ -103,12 +103,12 @@ export class VoterCount {
     const isDue = ({ isReady, isSpare }: Follower): boolean => isSpare === true && (isReady || vacancies > 0);
     if (followers.some(isDue) && (vacancies > 0 || followers.some(({ isReady }) => !isReady))) member.wake();
     const step =
-      replacement(followers, membership) ??
-      this.#removal(followers) ??
-      promotion(followers, membership, vacancies) ??
       (voterCountOf(membership) > config.get("voter-count")
         ? demotion(this.#withSelf(followers), membership, this.#standInId)
         : null) ??
+      replacement(followers, membership) ??
+      this.#removal(followers) ??
+      promotion(followers, membership, vacancies) ??
       (vacancies === 0 ? (relief(this.#withSelf(followers), membership) ?? this.#giveBack(followers)) : null);
     if (step !== null) this.#take(step);
   }
@@ -244,8 +244,9 @@ function replacement(followers: readonly Follower[], membership: Membership): St
     const spare = successorOf(dead, followers);
     if (spare === undefined) continue;
     const text = `Replacing node ${silence(dead)}, by node ${describeMember(spare)}`;
-    if (!mayLoseVote(dead, membership)) return { change: { kind: "allow-promotion", id: spare.id }, text };
-    return { change: { kind: "succeed", id: dead.id, by: spare.id, isTimedOut: true }, text };
+    if (mayLoseVote(dead, membership))
+      return { change: { kind: "succeed", id: dead.id, by: spare.id, isTimedOut: true }, text };
+    if (followers.every(hasFinalRole)) return { change: { kind: "allow-promotion", id: spare.id }, text };
   }
   return null;
 }
@@ -295,10 +296,11 @@ function promotion(followers: readonly Follower[], { members }: Membership, vaca
   return { change: { kind: "allow-promotion", id: spare.id }, text };
 }
 
-/** A voter that does not keep up goes first, then one that is shutting down, then the stand-in, then a witness, then the newest one. */
+/** A dead voter goes first, then one that does not keep up, then one that is shutting down, then the stand-in, then a witness, then the newest one. */
 function demotion(followers: readonly Follower[], membership: Membership, standInId: NodeId): Step | null {
   const voters = followers.filter((each) => each.voting && mayLoseVote(each, membership));
   const voter =
+    voters.findLast(({ isDead }) => isDead) ??
     voters.findLast(({ isReady }) => !isReady) ??
     voters.findLast(({ isLeaving }) => isLeaving) ??
     voters.find(({ id }) => id === standInId) ??

@@ -217,10 +217,21 @@ test("a witness hands its vote over while a data node is down, which a spare the
 });
 
 test("with two witnesses among four voters, a spare replaces a dead data node", () => {
-  const world = formed(5, { n3: witness, n4: witness }, { "voter-count": "4" });
-  expectMembers(world, "n1 n2 n3 n4 n5:spare");
+  const world = formed(6, { n3: witness, n4: witness }, { "voter-count": "4" });
+  expectMembers(world, "n1 n2 n3 n4 n5:spare n6:spare");
   world.machine("n2").cutPower();
-  expectMembers(world, "n1 n3 n4 n5");
+  expectMembers(world, "n1 n3 n4 n5 n6:spare");
+});
+
+test("a dead data node loses its vote to the spare, and not a witness that restarts meanwhile", () => {
+  const world = formed(7, { n4: witness, n5: witness, n6: witness }, { "voter-count": "6" });
+  world.run(1000);
+  world.machine("n2").kill();
+  world.run(0.6 * deadMs);
+  world.machine("n6").kill();
+  world.run(0.6 * deadMs);
+  world.machine("n6").start();
+  expectMembers(world, "n1 n3 n4 n5 n6 n7");
 });
 
 test("with two witnesses among four voters, a third one gets its vote only after a dead one has gone", () => {

@@ -186,9 +186,6 @@ export class ForwardedCalls {
     if (outcome.kind === "moved") proxy.redirected(outcome.slot, outcome.address);
     open.skipped = isReturned ? open.skipped + 1 : 0;
     if (outcome.kind === "unknown") open.atTimeout = outcome;
-    // After that time the shards end the transaction themselves, and others should not wait for its keys any longer.
-    if (outcome.kind === "forbidden")
-      open.untilMs = Math.min(open.untilMs, clock.monotonicMs() + config.get("election-timeout"));
     const isResent =
       open.call.isRepeatable === true
         ? isTransient(outcome) || this.#staysUnknown(open, outcome)

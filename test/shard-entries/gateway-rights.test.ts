@@ -127,6 +127,18 @@ describe("refusalOfGatewayCall() for the gateway itself", () => {
     waiting: awaitArgs(awaited("secret")),
   });
   verdicts(null, "TRYAGAIN", { COMMIT: commit({}), FINISH: finish({}) });
+
+  test("admits COMMIT and FINISH only once they can do nothing but repeat the outcome", () => {
+    const { transactions } = keyspace.shard;
+    const other = roundId(nowMs, { series: "fedcba9876543210", number: 0 });
+    const ends = [commit({}, { id: other }), finishArgs(0, other, endingTexts(plainEnding))];
+    const verdictsNow = () => ends.map((args) => verdictOf(null, args));
+    transactions.prepare(other, { home: "own", isWhole: false, keys: [], texts: ["app", "0"] });
+    transactions.abortRound(other);
+    expect(verdictsNow()).toEqual(["TRYAGAIN", "TRYAGAIN"]);
+    transactions.end(other, false, nowMs);
+    expect(verdictsNow()).toEqual(["admitted", "admitted"]);
+  });
 });
 
 describe("refusalOfGatewayCall() for an unrestricted user", () => {

@@ -26,13 +26,10 @@ type Answered =
  *   migrating     its slot is being handed over
  *   locked        a cross-shard transaction has its keys
  *   reserved      an element of its keys is kept for a blocked client
- *   forbidden     a gateway may not end the transaction, because its user has lost a permission
  *   unavailable   any other temporary refusal. A script that has run may return such an error too
  */
 type Transient =
-  | {
-      readonly kind: "unknown" | "unsent" | "migrating" | "locked" | "reserved" | "forbidden" | "unavailable";
-    }
+  | { readonly kind: "unknown" | "unsent" | "migrating" | "locked" | "reserved" | "unavailable" }
   | { readonly kind: "moved"; readonly slot: number; readonly address: string };
 
 /** `reply` is encoded, as a byte string. */
@@ -70,7 +67,6 @@ function transientIn(text: string): Transient | null {
   if (text.startsWith("TRYAGAIN slot ")) return { kind: "migrating" };
   if (text.startsWith(crossShardErrors.keysLocked)) return { kind: "locked" };
   if (text === crossShardErrors.keyReserved) return { kind: "reserved" };
-  if (text === crossShardErrors.gatewayMayNotDecide) return { kind: "forbidden" };
   return /^(MOVED|TRYAGAIN|CLUSTERDOWN|LOADING) /.test(text) ? { kind: "unavailable" } : null;
 }
 

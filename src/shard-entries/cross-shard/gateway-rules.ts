@@ -75,9 +75,9 @@ function mayGather(named: NamedKey, rights: GatewayRights): boolean {
 export function permitsCommit(args: readonly string[], rights: GatewayRights): boolean {
   const reader = new TextReader(args, 2);
   const commit = readCommit(reader);
+  if (!reader.isValid || commit.readOnly !== null) return false;
+  if (isOver(commit.id, rights)) return true;
   return (
-    reader.isValid &&
-    commit.readOnly === null &&
     mayDecide(commit.id, rights) &&
     commit.endings.values().every((ending) => permitsEnding(ending, rights)) &&
     permitsGathered(commit, rights)
@@ -124,9 +124,17 @@ function permitsGathered({ endings, gathered, stubs }: Commit, rights: GatewayRi
 export function permitsFinish(args: readonly string[], rights: GatewayRights): boolean {
   const reader = new TextReader(args, 3);
   const ending = reader.flag() ? readLastEnding(reader) : null;
-  return (
-    reader.isValid && (ending === null || (mayDecide(args[2]!, rights) && permitsEnding(ending, rights)))
-  );
+  if (!reader.isValid) return false;
+  if (ending === null || isOver(args[2]!, rights)) return true;
+  return mayDecide(args[2]!, rights) && permitsEnding(ending, rights);
+}
+
+/**
+ * The id cannot be prepared again, so an entry for it only repeats the outcome. If the user loses a permission during the commit, the
+ * shards end the transaction themselves, and the gateway learns the outcome that way.
+ */
+function isOver(id: string, { keyspace: { shard } }: GatewayRights): boolean {
+  return shard?.transactions.ended.has(id) === true && !shard.transactions.prepared.has(id);
 }
 
 /** The calls of an ending run as the user of the part, which counts for scripts. */

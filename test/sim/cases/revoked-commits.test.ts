@@ -34,7 +34,7 @@ test.each([
   ["COMMIT", "ACL DELUSER app", "1", /^lost$/],
   ["COMMIT", "ACL SETUSER app resetkeys", "1", /^-NOPERM /],
   ["FINISH", "ACL DELUSER app", "2", /^lost$/],
-  ["FINISH", "ACL SETUSER app resetkeys", "2", /^lost$/],
+  ["FINISH", "ACL SETUSER app resetkeys", "2", /^1$/],
 ])("a %s that is refused after %s does not hold up other transactions", (message, change, next, reply) => {
   const { whole, app, other } = revokeBefore(message, change);
   const startMs = whole.time.nowMs;

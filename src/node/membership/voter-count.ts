@@ -43,6 +43,7 @@ interface Follower extends Member {
   /** Since its last answer, or since this node has led. */
   readonly silentMs: number;
   readonly isDead: boolean;
+  readonly isLinked: boolean;
   /** It could vote without slowing the cluster down. */
   readonly isReady: boolean;
   /** It is connected and may be ready, but this node has led too briefly to know. */
@@ -167,7 +168,8 @@ export class VoterCount {
     const own = membership.members.find((each) => each.id === id);
     const isLeaving = this.#isLeaving(id);
     if (own === undefined || (!isLeaving && id !== this.#standInId)) return followers;
-    return [{ ...own, silentMs: 0, isDead: false, isReady: true, isUnknown: false, isLeaving }, ...followers];
+    const well = { silentMs: 0, isDead: false, isLinked: true, isReady: true, isUnknown: false };
+    return [{ ...own, ...well, isLeaving }, ...followers];
   }
 
   #isLeaving(id: NodeId): boolean {
@@ -197,6 +199,7 @@ export class VoterCount {
           ...each,
           silentMs,
           isDead: silentMs >= timeoutMs,
+          isLinked,
           isReady: isReady && (each.voting || !isLeaving),
           isUnknown: isNew && isLinked && !isLeaving && silentMs < deadMsMin,
           isLeaving,
@@ -296,11 +299,12 @@ function promotion(followers: readonly Follower[], { members }: Membership, vaca
   return { change: { kind: "allow-promotion", id: spare.id }, text };
 }
 
-/** A dead voter goes first, then one that does not keep up, then one that is shutting down, then the stand-in, then a witness, then the newest one. */
+/** The order of the choice is: dead, disconnected, behind, shutting down, the stand-in, a witness, the newest. */
 function demotion(followers: readonly Follower[], membership: Membership, standInId: NodeId): Step | null {
   const voters = followers.filter((each) => each.voting && mayLoseVote(each, membership));
   const voter =
     voters.findLast(({ isDead }) => isDead) ??
+    voters.findLast(({ isLinked, isReady }) => !isLinked && !isReady) ??
     voters.findLast(({ isReady }) => !isReady) ??
     voters.findLast(({ isLeaving }) => isLeaving) ??
     voters.find(({ id }) => id === standInId) ??

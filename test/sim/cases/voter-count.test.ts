@@ -240,3 +240,16 @@ test("with two witnesses among four voters, a third one gets its vote only after
   expect(terminate(world, ["n3"])).toBeLessThan(500);
   expectMembers(world, "n1 n2 n4 n5");
 });
+
+test("with too many voters, one that is down loses its vote before one that is only behind", () => {
+  const world = formed(5, {}, { "voter-count": "5", "dead-member-timeout": "0" });
+  const [, down, , , behind] = world.machines;
+  world.run(1000);
+  down.kill();
+  world.run(1000);
+  world.network.throttle("n1", behind.name, 3);
+  world.expectCall("n1", ["SET", "k", "v".repeat(1_000_000)], /^OK$/);
+  world.run(800);
+  world.expectCall("n1", ["CONFIG", "SET", "voter-count", "4"], /^OK$/);
+  expectMembers(world, "n1 n2:spare n3 n4 n5");
+});

@@ -47,8 +47,8 @@ export class LostWrites {
   readonly #options: LostWritesOptions;
   /** By link: the last known log position of the remote node. */
   readonly #positions = new Map<number, KnownPosition>();
-  /** The links with an open question. */
-  readonly #asked = new Set<number>();
+  /** By link: since when a question has been open. */
+  readonly #askedAtMs = new Map<number, number>();
   /** By link: when its node last answered a question about writes while it had a leader. */
   readonly #ledAtMs = new Map<number, number>();
   /** By link: the term of a position that a rejected request has put in doubt. */
@@ -84,7 +84,10 @@ export class LostWrites {
   hasLeader(link: number): boolean {
     const { clock, linksBeside } = this.#options;
     const recentMs = clock.monotonicMs() - positionAgeMsMax;
-    return linksBeside(link).some((other) => (this.#ledAtMs.get(other) ?? -Infinity) > recentMs);
+    const links = linksBeside(link);
+    // A leader that has stayed answers only once it has committed an entry, which may wait behind large ones.
+    if (links.some((other) => (this.#askedAtMs.get(other) ?? Infinity) < recentMs)) return false;
+    return links.some((other) => (this.#ledAtMs.get(other) ?? -Infinity) > recentMs);
   }
 
   /** As `ProxyOriginOptions.positionFor`. */
@@ -149,16 +152,16 @@ export class LostWrites {
   }
 
   #ask(link: number, writes: readonly SentWrite[]): void {
-    const { links, namesWaiters, origin } = this.#options;
-    if (this.#asked.has(link) || !rulesAt(links.levelOf(link)).tracesForwardedWrites) return;
+    const { clock, links, namesWaiters, origin } = this.#options;
+    if (this.#askedAtMs.has(link) || !rulesAt(links.levelOf(link)).tracesForwardedWrites) return;
     const numbers = writes.flatMap(({ index, requestId, term, waiterId = 0 }) =>
       namesWaiters ? [requestId, term, index, waiterId] : [requestId, term, index],
     );
     const isSent = origin.calls.ask(link, [outcomesWord, ...numbers.map(String)], (reply) => {
-      this.#asked.delete(link);
+      this.#askedAtMs.delete(link);
       if (reply !== null) this.#answered(link, writes, reply);
     });
-    if (isSent) this.#asked.add(link);
+    if (isSent) this.#askedAtMs.set(link, clock.monotonicMs());
   }
 
   #answered(link: number, writes: readonly SentWrite[], reply: string): void {

@@ -91,3 +91,16 @@ test("an element that was popped for a client that has disconnected is requeued"
     [],
   ]);
 });
+
+test("a write on a lost link waits for its outcome while the leader replicates a large entry", () => {
+  const timeouts = { "proxy-response-timeout": "1500" };
+  const world = new GatewayWorld({ settings: { ...timeouts, standalone: "yes" } }).form();
+  const { whole } = world;
+  const [{ leader, machines }] = world.shards;
+  const gateway = world.addGateway({ settings: timeouts });
+  const client = world.talk(gateway, "INCR n");
+  for (const { name } of machines) whole.network.throttle(leader.name, name, 3);
+  world.talk(leader).send(`SET large ${"x".repeat(2_000_000)}`);
+  whole.network.cut(gateway.name, leader.name);
+  expect(client.ask("INCR n")).toEqual(["2"]);
+});

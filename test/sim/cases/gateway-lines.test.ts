@@ -88,17 +88,20 @@ describe.each(["gateway", "node of another shard"])("a %s behind a slow line", (
       expect(Math.max(longestMs, whole.time.nowMs - sentMs)).toBeLessThan(900);
   });
 
-  test("does not repeat a large read for a client that has gone", () => {
+  // Until the reply is written to it, such a client cannot be told from one that has only ended its input.
+  test("repeats a large read once for a client that has gone, and then forgets the client", () => {
     const { world, whole, origin, leader, hits } = behindSlowLine(kind);
     const before = hits();
     const call = begin(whole, origin, "GET", "{a}large");
     whole.run(500);
+    expect(world.talk(origin).ask("CLIENT LIST")[0]).toContain("cmd=get");
     call.client.close();
     whole.run(50);
     while (whole.network.breakOne(new Set([origin.name, leader.name])));
     expect(world.talk(origin).ask("SET {a}small 1")).toEqual(["OK"]);
-    whole.run(2000);
-    expect(hits() - before).toBe(1);
+    whole.run(5000);
+    expect(hits() - before).toBe(2);
+    expect(world.talk(origin).ask("CLIENT LIST")[0]).not.toContain("cmd=get");
   });
 });
 

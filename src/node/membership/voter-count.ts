@@ -305,6 +305,7 @@ function demotion(followers: readonly Follower[], membership: Membership, standI
   const voter =
     voters.findLast(({ isDead }) => isDead) ??
     voters.findLast(({ isLinked, isReady }) => !isLinked && !isReady) ??
+    voters.findLast(({ isLinked }) => !isLinked) ??
     voters.findLast(({ isReady }) => !isReady) ??
     voters.findLast(({ isLeaving }) => isLeaving) ??
     voters.find(({ id }) => id === standInId) ??

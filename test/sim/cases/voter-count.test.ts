@@ -253,3 +253,12 @@ test("with too many voters, one that is down loses its vote before one that is o
   world.expectCall("n1", ["CONFIG", "SET", "voter-count", "4"], /^OK$/);
   expectMembers(world, "n1 n2:spare n3 n4 n5");
 });
+
+test("with too many voters, one that has died a moment ago loses its vote", () => {
+  const world = formed(5, {}, { "voter-count": "5", "dead-member-timeout": "0" });
+  world.run(1000);
+  world.machine("n2").kill();
+  world.run(20);
+  world.expectCall("n1", ["CONFIG", "SET", "voter-count", "4"], /^OK$/);
+  expectMembers(world, "n1 n2:spare n3 n4 n5");
+});

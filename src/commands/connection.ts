@@ -78,6 +78,11 @@ function readHello(args: readonly string[], current: 2 | 3): HelloRequest | stri
   return { protocol, login: user === undefined ? null : { user, password }, name };
 }
 
+/** Clients give up after WRONGPASS, so a node that may just lack the user asks them to try again. */
+function loginError({ cluster }: Pick<LocalContext, "cluster">): string {
+  return cluster.isBehind ? errors.loading : errors.wrongPass;
+}
+
 function runHello(context: LocalContext, args: readonly string[]): void {
   const { reply, client } = context;
   const request = readHello(args, client.protocol);
@@ -85,7 +90,7 @@ function runHello(context: LocalContext, args: readonly string[]): void {
   const { login, name, protocol } = request;
   const command = args[0] as string;
   if (login !== null && !client.access.logIn({ ...login, command })) {
-    return reply.error(errors.wrongPass);
+    return reply.error(loginError(context));
   }
   if (!client.access.isLoggedIn) return reply.error(errors.helloNoAuth);
   if (name !== undefined) client.name = name;
@@ -133,7 +138,7 @@ const auth = localCommand({
     const password = args[args.length - 1] as string;
     const isLoggedIn = client.access.logIn({ user, password, command: args[0] as string });
     if (isLoggedIn) reply.ok();
-    else reply.error(errors.wrongPass);
+    else reply.error(loginError(context));
   },
 });
 

@@ -9,6 +9,7 @@ export function clusterPortOf(current: () => Gateway): CommonClusterPort {
     leading: false,
     hasNewestState: false,
     isWitness: false,
+    isBehind: false,
     isLoading: false,
     get clusterId() {
       return current().clusterId;

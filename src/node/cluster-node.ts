@@ -339,6 +339,10 @@ export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
     return this.#member?.isLoading ?? this.life.opening !== null;
   }
 
+  get isBehind(): boolean {
+    return this.#member?.isBehind ?? this.life.opening !== null;
+  }
+
   get hasCaughtUp(): boolean {
     return this.#member?.lag.hasCaughtUp === true;
   }

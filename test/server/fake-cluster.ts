@@ -26,6 +26,7 @@ export class FakeCluster implements ClusterPort, StatusSource {
   leading = true;
   lastLeaderId = 0;
   isLeaving = false;
+  isBehind = false;
   isLoading = false;
   stateErrorText: string | null = null;
   leaderErrorText: string | null = null;

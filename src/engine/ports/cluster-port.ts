@@ -28,6 +28,7 @@ export type CommonClusterPort = Pick<
   | "afterRelay"
   | "catchUp"
   | "clusterId"
+  | "isBehind"
   | "isLoading"
   | "isWitness"
   | "keyspace"
@@ -64,6 +65,8 @@ export interface ClusterPort {
   readonly lastLeaderId: number;
   /** This node is still loading its data, from its disk or from other nodes. */
   readonly isLoading: boolean;
+  /** This node is loading or catching up, so it may lack users and passwords. Not so if it merely has no leader. */
+  readonly isBehind: boolean;
   /** This node has applied what its leader has committed, except for the newest entries. */
   readonly hasCaughtUp: boolean;
   /** Empty while this node is healthy. */

@@ -346,6 +346,13 @@ export class ClusterMember {
     return !this.dataLoading.isDone;
   }
 
+  /** This node knows that it has much to load or apply, and is at work on that. */
+  get isBehind(): boolean {
+    if (this.haltError !== null || this.witness !== null) return false;
+    const { leaderCommit, leaderId } = this.raft;
+    return this.isReplaying || (leaderId !== noNode && leaderCommit > 0 && !this.lag.hasCaughtUp);
+  }
+
   /** Null once this node has its data. */
   get loadingStatus(): LoadingStatus | null {
     return this.dataLoading.statusAfter(this.ownSnapshot.readBytes);

@@ -188,6 +188,7 @@ export class HttpApi {
     if (refusal !== null) return failure(503, refusal);
     const denial = await client.logIn(token);
     if (client.isEnded) return failure(503, httpErrors.notSent);
+    if (denial === errors.loading) return failure(503, denial);
     return denial === null ? null : failure(401, denial, { "www-authenticate": "Bearer" });
   }
 

@@ -132,3 +132,17 @@ long(test)("a loading node does not answer from pins that it has yet to load", (
   world.runUntil("it has its data", () => !node.isLoading);
   expect(new Talk(world, "n2").ask(...questions)).toEqual(answers);
 });
+
+test("a loading node does not call a password wrong that was set while it was down", () => {
+  const world = clusterOf(1);
+  new Talk(world, "n1").ask("ACL SETUSER old on >p +@all");
+  world.run(1500);
+  world.machine("n2").kill();
+  new Talk(world, "n1").ask("ACL SETUSER new on >p +@all");
+  restartSlowly(world);
+  const logIn = () => new Talk(world, "n2").ask("AUTH old p", "AUTH new p", "HELLO 2 AUTH new wrong");
+  const loading = expect.stringMatching(/^-LOADING /);
+  expect(logIn()).toEqual(["OK", loading, loading]);
+  world.settle();
+  expect(logIn()).toEqual(["OK", "OK", expect.stringMatching(/^-WRONGPASS /)]);
+});

@@ -88,7 +88,10 @@ test("a gateway drops a stale ticket when the last client of its user has left",
 });
 
 long(test)("a stale login ends after an hour, unless a client has given a current password", () => {
-  const { admin, machine, send, whole, world } = cluster();
+  // An hour of heartbeats at the simulator's usual rate takes half a minute.
+  const intervals = { "election-timeout": "3000", "request-timeout": "600", "periodic-interval": "500" };
+  const settings = { ...nodeLogin, ...intervals, "response-timeout": "4000" };
+  const { admin, machine, send, whole, world } = cluster({ settings });
   const [stale, renewed] = [world.talk(machine, "AUTH open any"), world.talk(machine, "AUTH app old")];
   admin("ACL SETUSER open >new", "ACL SETUSER app resetpass >new");
   world.talk(machine, "AUTH app new", "QUIT");

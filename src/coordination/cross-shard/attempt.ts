@@ -15,6 +15,8 @@ import type { Session } from "./session.ts";
 export interface Attempt {
   readonly session: Session;
   readonly plan: Plan;
+  /** Otherwise it changes nothing, and can be repeated whatever has become of it. */
+  readonly isWrite: boolean;
   /** The client's commands, as far as permissions depend on them. */
   readonly checked: readonly InnerCall[];
   /** On the monotonic clock. */

@@ -5,11 +5,14 @@
 // only their first commands (pipeline-trial.ts).
 
 import { callback, startTask, type Task } from "../../base/task.ts";
+import { goesThroughLog } from "../../engine/command.ts";
 import { unconditional } from "../../engine/slots/conditions.ts";
+import { errorReply } from "../../engine/slots/encoded-replies.ts";
 import { type FoundCall, idOfKey } from "../../engine/slots/footprint.ts";
 import { type Plan, type Share, shareOf, sortedShares } from "../../shard-entries/cross-shard/plan.ts";
 import type { Split, Step } from "../../engine/slots/splits.ts";
 import type { NamedKey } from "../../engine/slots/text-lists.ts";
+import { errors } from "../../resp/errors.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { AttemptResult } from "./attempt.ts";
 import { ScriptThreshold } from "./script-threshold.ts";
@@ -71,6 +74,8 @@ const preparingShare = 1 / 4;
 const attemptsMax = 3;
 /** A batch has the commands of many clients, so it gets the reply limit of so many transactions. */
 const batchWeight = 8;
+/** For a read beside writes whose outcome is unknown. It cannot be repeated, because it would see the later ones. */
+const lostRead = errorReply(errors.timeoutNoReplyToRead);
 
 /** What a transaction has done. */
 export interface Executed {
@@ -145,7 +150,7 @@ export class PipelineBatches {
     const { plan, replies } = planOf(batch, session.keyspace().shard?.id ?? "");
     const findings = new Findings();
     const trial = new PipelineTrial(session, batch);
-    const { hasScripts } = batch[0]!;
+    const { hasScripts, isWrite } = batch[0]!;
     const tryParts = hasScripts || calls.some(hasRefusableShares) ? { tryParts: trial.run.bind(trial) } : {};
     let readMs = Infinity;
     let result: AttemptResult = "again";
@@ -153,8 +158,9 @@ export class PipelineBatches {
       if (count > 0) session.counts.retries++;
       const nowMs = session.clock.monotonicMs();
       const abortAtMs = nowMs + session.config.get("election-timeout") * preparingShare;
-      const attempt = { session, plan, checked: [], untilMs: nowMs + sendingMsMax, abortAtMs, ...tryParts };
-      const needsLocks = count > 0 || batch[0]!.isWrite;
+      const untilMs = nowMs + sendingMsMax;
+      const attempt = { session, plan, isWrite, checked: [], untilMs, abortAtMs, ...tryParts };
+      const needsLocks = count > 0 || isWrite;
       result = yield* needsLocks ? new TwoPhaseCommit(attempt, findings).run() : validatedRead(attempt);
       if (!needsLocks) readMs = session.clock.monotonicMs() - nowMs;
     }
@@ -164,7 +170,8 @@ export class PipelineBatches {
     if (typeof result === "string" && hasScripts) this.scriptThreshold.raise(session.clock.monotonicMs());
     if (typeof result === "string") return "unavailable";
     const { kind, reply } = result;
-    const all = replies() ?? (kind === "unknown" ? calls.map(() => reply) : null);
+    const lostReplyOf = ({ command }: FoundCall): string => (goesThroughLog(command) ? reply : lostRead);
+    const all = replies() ?? (kind === "unknown" ? calls.map(lostReplyOf) : null);
     if (all === null) return "refused";
     if (hasScripts && trial.roundTripMs < Infinity && callCount === calls.length)
       this.#weigh(batch, Math.min(readMs, trial.roundTripMs), trial.waitingCount);

@@ -169,6 +169,7 @@ class TransactionRun {
     const attempt = {
       session,
       plan,
+      isWrite: this.#isWrite,
       checked: this.#checked,
       untilMs: this.#untilMs + this.#findings.waitedMs,
       taken: this.#takenKeys(),

@@ -366,7 +366,7 @@ export class TwoPhaseCommit {
   }
 
   *#commit(tried: ReadonlyMap<ShardId, TriedEnding> | null): Task<AttemptResult> {
-    const { session, plan } = this.attempt;
+    const { isWrite, session, plan } = this.attempt;
     this.#assertPrepared();
     const probes = new Map(Array.from(this.#prepared, ([shardId, prepared]) => [shardId, prepared.probes]));
     const verdict = plan.decide(repliesOf(plan.probes, probes));
@@ -404,7 +404,7 @@ export class TwoPhaseCommit {
     if (answer.kind === "unsent" || decided?.outcome === "aborted") return this.#end("later");
     // The home has refused it, and so has aborted the transaction or will.
     if (isRefused) return this.#end(withKindOfShortage(answer, this.#prepared.values()));
-    if (decided?.outcome !== "committed") return noReply;
+    if (decided?.outcome !== "committed") return isWrite ? noReply : "later";
     this.#hear(decided.clockMs);
     session.counts.commits++;
     const steps = verdict.runsSteps ? [...plan.steps, ...verdict.late] : verdict.late;
@@ -415,7 +415,8 @@ export class TwoPhaseCommit {
     // Pipelines keep their throughput. Those of tracking clients do not come here.
     if (plan.isPipeline !== true)
       yield* awaitEvictions(session, this.attempt.checked, this.#writtenShards(known === null));
-    if (steps.some(({ shardId }) => !byShard.has(shardId))) return outcomeOfError(crossShardErrors.replyLost);
+    if (steps.some(({ shardId }) => !byShard.has(shardId)))
+      return isWrite ? outcomeOfError(crossShardErrors.replyLost) : "later";
     return outcomeOf(verdict.merge(repliesOf(steps, byShard)));
   }
 

@@ -285,9 +285,7 @@ export class Checker {
     // An entry may be committed long after the process that would put its element back has died.
     const hasDied = causes.had("loss", [loggedMs, atMs], operation.connection.target);
     // As in Redis, a client may only have ended its input, so it gets the reply of a pop that has not blocked, however late that runs.
-    // A process that has hung reads the pop and the end of the input together, and a simulated one cannot ask its kernel for their times.
-    const seemsHalfClosed = causes.hung(operation.connection.target, [operation.sentMs, endedMs]);
-    const isLate = hasLeft && (seemsHalfClosed || this.#neverBlocked.has(operation));
+    const isLate = operation.connection.hasLeft && this.#neverBlocked.has(operation);
     const fromMs = isLate ? operation.sentMs : hasDied ? loggedMs : atMs;
     // A process that has only hung in between can still lose the element for another cause.
     const isExplained = (sinceMs) => causes.explain("lost element", operation, [sinceMs, untilMs]);

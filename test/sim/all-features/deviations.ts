@@ -434,14 +434,6 @@ export class Causes {
     return this.#all.some((cause) => isOf(cause, kind, host) && isThen(cause));
   }
 
-  /** Whether `host` hung for all of `[fromMs, toMs]`, and continued afterwards. */
-  hung(host: string, [fromMs, toMs]: readonly number[]): boolean {
-    const covers = (cause: Cause): boolean => cause.fromMs <= fromMs && cause.toMs >= toMs;
-    return this.#all.some(
-      (cause) => isOf(cause, "loss", host) && cause.hasContinued === true && covers(cause),
-    );
-  }
-
   /** Whether a row accepts a deviation of the connection within `[fromMs, toMs]`. */
   explain(
     deviation: Deviation,

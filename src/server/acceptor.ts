@@ -3,6 +3,7 @@
 import type { Socket, SocketHandler } from "bun";
 import { unknownHost } from "../peer/connection.ts";
 import { keepAlive } from "../peer/sockets/tcp-option.ts";
+import { platform } from "../platform/platform.ts";
 import { linkErrors } from "../resp/link-errors.ts";
 import type { Security } from "../tls/security.ts";
 import { guestsFor, isForNumber, isLoopback, refusalOf } from "./client/admission.ts";
@@ -59,8 +60,9 @@ export class Acceptor {
       },
       drain: (socket) => socket.data?.connection.drained(),
       end: (socket) => {
-        if (socket.data === null) socket.end();
-        else socket.data?.connection.inputEnded();
+        if (socket.data === null) return void socket.end();
+        const connection = socket.data?.connection;
+        connection?.inputEnded(platform.idleBeforeEnd(connection.fileDescriptor));
       },
       close: (socket) => socket.data?.connection.socketClosed(),
       error: (socket, error) => this.#socketFailed(socket, error),

@@ -217,11 +217,11 @@ export class ClientConnection implements WindowedInput, BacklogSource {
 
   /**
    * The client sends no more, but may still read, so it gets the replies to what it has sent. Only a blocked command is ended: its client
-   * has nearly always disconnected, and the next element would be lost.
+   * has nearly always disconnected, and the next element would be lost. `idleMs` is as `Platform.idleBeforeEnd` gives it.
    */
-  inputEnded(): void {
+  inputEnded(idleMs: number | null): void {
     this.#inputEnded = true;
-    if (this.isWaiting) this.#endedInput = new EndedInput(this.#host.clock, this.client);
+    if (this.isWaiting) this.#endedInput = new EndedInput(this.#host.clock, this.client, idleMs);
     if (this.#takeover?.isDone === true) this.#socket.end();
     else if (this.client.wait.isForKeys) this.#host.flushLater(this);
     else if (this.client.wait.isBlockingLocal) this.abandon();

@@ -15,9 +15,13 @@ export class EndedInput {
   #activeAtMs: number;
   #timer: Timer | null = null;
 
-  constructor(clock: Pick<Clock, "after" | "monotonicMs">, client: Client) {
-    const { connection, lastActiveAtMs, wait } = client;
-    const idleMs = platform.idleBeforeEnd(connection.fileDescriptor) ?? clock.monotonicMs() - lastActiveAtMs;
+  constructor(
+    clock: Pick<Clock, "after" | "monotonicMs">,
+    client: Client,
+    reportedIdleMs: number | null = platform.idleBeforeEnd(client.connection.fileDescriptor),
+  ) {
+    const { lastActiveAtMs, wait } = client;
+    const idleMs = reportedIdleMs ?? clock.monotonicMs() - lastActiveAtMs;
     this.#clock = clock;
     this.#client = client;
     this.#activeAtMs = clock.monotonicMs() - idleMs;

@@ -447,7 +447,7 @@ export class Causes {
     const losses = this.#all.filter(
       (cause) => isOf(cause, "loss", connection.target) && cause.toMs >= fromMs,
     );
-    // A process that continues after a hang learns only then that a client has left. A real one also asks its kernel when that was.
+    // A process that continues after a hang learns only then that a client has left. A real one also asks its kernel before it replies.
     const hang = losses.find(
       (cause) => cause.hasContinued === true && connection.hasLeft && cause.fromMs <= connection.endedMs,
     );

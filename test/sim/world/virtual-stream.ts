@@ -41,6 +41,9 @@ export class VirtualEnd {
   #paused = false;
   #endSent = false;
   #endHeard = false;
+  /** When data last left or arrived, and when the end of the input arrived, however late the process learns of either. */
+  #dataAtMs = 0;
+  #endAtMs = 0;
   #over = false;
   /** Nothing comes through any more, without a word. */
   #isSilent = false;
@@ -96,6 +99,11 @@ export class VirtualEnd {
     return this.#inbox[0]?.sentMs ?? Infinity;
   }
 
+  /** As `Platform.idleBeforeEnd`. */
+  get idleBeforeEndMs(): number {
+    return Math.max(0, this.#endAtMs - this.#dataAtMs);
+  }
+
   get isOver(): boolean {
     return this.#over;
   }
@@ -124,6 +132,7 @@ export class VirtualEnd {
     if (taken <= 0) return 0;
     const sent = Buffer.from(taken === bytes.length ? bytes : bytes.subarray(0, taken));
     if (other.#isClient) this.#network.clientTap?.answered(this, sent);
+    this.#dataAtMs = this.#network.time.nowMs;
     this.#send(sent);
     this.#watch?.sent(sent);
     this.#sendDuplicate();
@@ -238,12 +247,14 @@ export class VirtualEnd {
     }
     if (this.inboxBytes > 0) {
       const chunk = this.#takeChunk();
+      this.#dataAtMs = this.#network.time.nowMs;
       this.#network.trace.delivered(this.other.host, this.host, chunk);
       this.#run(() => this.#hand(chunk));
     }
     if (this.inboxBytes > 0) return this.scheduleDelivery();
     if (this.#endInInbox && !this.#endHeard) {
       this.#endHeard = true;
+      this.#endAtMs = this.#network.time.nowMs;
       this.#run(() => this.handlers?.ended());
       this.#finishIfOver();
     }

@@ -25,7 +25,7 @@ const seeds = seedFlags({
   memberLiveness: 10,
 });
 
-/** Those that one of the first seeds finds. `npm run sim -- --mutants` hunts all. */
+/** Those that are found in a few seconds, and three for the history with all features. `npm run sim -- --mutants` hunts all. */
 const plantedBugs = [
   "acknowledge-before-sync",
   "count-own-unsynced",
@@ -50,10 +50,8 @@ const plantedBugs = [
   "promise-forgotten-on-restart",
   "promise-ends-with-link",
   "promise-does-not-bind-itself",
-  "growth-until-full",
   "copy-takes-address",
   "history-not-compared",
-  "init-ignores-calls",
   "own-clock-stamps",
   "future-time-looks-healthy",
   "piece-in-doubt",
@@ -66,10 +64,6 @@ const plantedBugs = [
   "old-shard-serves-first",
   "old-shard-not-told",
   "snapshot-without-versions",
-  "shards-in-parallel",
-  "rollback-leaves-write",
-  "rollback-leaves-notification",
-  "query-sees-index-changes",
   "tier-without-checksum",
   "tier-moves-dead-value",
   "tier-drops-changed-value",
@@ -77,20 +71,11 @@ const plantedBugs = [
   "segment-deleted-early",
   "script-half-applied",
   "loss-forgets-answered-writes",
-  "stopped-script-stays",
   "invalidation-lost",
   "gateway-resends-unasked",
-  "gateway-skips-messages",
-  "gateway-serves-revoked-user",
   "confirmation-before-read",
-  "confirmation-of-non-voter",
-  "confirmed-without-empty-entry",
-  "stranded-at-old-leader",
-  "leader-stays-without-progress",
   "vanished-address-kept",
-  "witness-does-not-relay",
   "witness-acknowledges-unstored",
-  "witness-drops-early",
   "former-member-bootstraps",
   "witness-stays-leader",
   "voter-exits-with-vote",
@@ -102,7 +87,7 @@ const simulate = (args) => check(["test/sim/simulate.ts", ...args], withinRunner
 
 /** Commands, failovers, and the counts of work and allocations run with the compiler as users have it. */
 const isAsShipped = (file) =>
-  /^\.\/test\/(commands\/growth|server\/allocation|integration\/.*(failover|differential|applications|nemesis|commands))/.test(
+  /^\.\/test\/(commands\/growth|server\/allocation|integration\/.*(failover|differential|applications|nemesis|\bcommands))/.test(
     file,
   );
 const isOptimizedLess = (file) => !isAsShipped(file);

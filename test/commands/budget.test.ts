@@ -6,7 +6,7 @@ import { Budget, BudgetError } from "../../src/base/budget.ts";
 import { matchesGlob } from "../../src/base/glob.ts";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { InProcessTarget } from "../differential/targets/in-process-target.ts";
-import { long, sized } from "../support/long-tests.ts";
+import { long, longest, sized } from "../support/long-tests.ts";
 import { setCommandGarbageCollector } from "../../src/base/command-garbage.ts";
 import { HashValue } from "../../src/values/hash/hash-value.ts";
 import { formatJson } from "../../src/values/json/format.ts";
@@ -79,7 +79,7 @@ test("a regular expression is refused before it is compiled", () => {
   expect(target.run(["JSON.DEL", "d", '$[?(@ =~ "(?i)^[A-Z]$")]'])).toBe(":1\r\n");
 });
 
-long(test)("KEYS stops a glob that backtracks", () => {
+longest(test)("KEYS stops a glob that backtracks", () => {
   const target = new InProcessTarget();
   target.run(["SET", "a".repeat(200_000), "v"]);
   expect(target.run(["KEYS", `*${"a?".repeat(10_000)}b*`])).toMatch(tooMuchWork);

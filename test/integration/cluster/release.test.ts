@@ -142,7 +142,7 @@ function runBlock(machine, ROOT, [page, where], replacements) {
   return machine.run(["sh", "-ec", script], { ROOT, no_proxy: "*" });
 }
 
-long(lanScenario)(
+longest(lanScenario)(
   "three machines and a gateway form an encrypted cluster with one command each",
   async (place) => {
     expect(await built()).toBe(0);

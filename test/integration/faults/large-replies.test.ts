@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { range } from "../../commands/growth/stored.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 import { canLimitMemory } from "../../support/memory-cgroup.ts";
 import { scenario } from "../../support/scenario.ts";
 import { smallCluster } from "../../support/small-cluster.ts";
@@ -14,7 +14,7 @@ const jobOf = (number) => String(number).padEnd(100_000, "-");
 const areAllJobs = (jobs) => jobs.length === jobCount && jobs.every((job, at) => job === jobOf(at));
 
 if (canLimitMemory())
-  long(scenario)(
+  longest(scenario)(
     "a gateway of 100 MB takes requests of 12 MB, and delivers pops of 100 MB",
     async (place) => {
       const [httpPort] = freePorts(1);
@@ -97,7 +97,7 @@ if (canLimitMemory())
   );
 
 if (canLimitMemory())
-  long(scenario)("a gateway of 100 MB delivers the pops of many HTTP pipelines at once", async (place) => {
+  longest(scenario)("a gateway of 100 MB delivers the pops of many HTTP pipelines at once", async (place) => {
     const [httpPort] = freePorts(1);
     const { gateway, killed } = await smallCluster(place, {
       megabytes: 2048,
@@ -121,7 +121,7 @@ if (canLimitMemory())
   });
 
 if (canLimitMemory())
-  long(scenario)("a gateway of 100 MB serves long pipelines on 500 connections at once", async (place) => {
+  longest(scenario)("a gateway of 100 MB serves long pipelines on 500 connections at once", async (place) => {
     const { gateway, killed } = await smallCluster(place, {
       megabytes: 1024,
       machineCount: 1,

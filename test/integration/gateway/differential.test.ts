@@ -62,7 +62,7 @@ withRedis(
   "a gateway",
   (redis) => {
     scenario(title("for one shard"), comparing(redis, oneShard, { commands: comparableCommands }));
-    long(scenario)(title("for three shards"), comparing(redis, threeShards, { commands: single }));
+    longest(scenario)(title("for three shards"), comparing(redis, threeShards, { commands: single }));
     const asUser = (commands, wrap) =>
       comparing(redis, threeShards, { commands: withoutSort(commands), login: restricted, wrap });
     long(scenario)(title("for a restricted user of three shards"), asUser(single));

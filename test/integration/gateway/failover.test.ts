@@ -37,13 +37,8 @@ function surviving(setUp, fault, count) {
 scenario("clients keep working when the leader is killed", surviving(oneShard, faults.killed, 1));
 
 for (const [how, fault] of Object.entries(faults)) {
-  // CI has each fault once.
-  const [onOne, onTwo] = how === "killed" ? [longest, long] : [long, longest];
-  onOne(scenario)(
-    `clients keep working while each server of one shard is ${how}`,
-    surviving(oneShard, fault),
-  );
-  onTwo(scenario)(
+  long(scenario)(`clients keep working while each server of one shard is ${how}`, surviving(oneShard, fault));
+  longest(scenario)(
     `clients keep working while each server of two shards is ${how}`,
     surviving(twoShards, fault),
   );

@@ -17,6 +17,6 @@ long(test)("pipelined commands on small values allocate no object each, on three
   expect(stderr.toString()).toBe("");
   const { BITCOUNT: withStrings, ...perCommand } = JSON.parse(stdout.toString());
   expect(withStrings).toBeGreaterThanOrEqual(1);
-  expect(Object.keys(perCommand)).toHaveLength(sized({ quick: 7, long: 18 }));
+  expect(Object.keys(perCommand)).toHaveLength(sized({ quick: 4, long: 18 }));
   expect(Object.entries(perCommand).filter(([, count]) => count >= limit)).toEqual([]);
 });

@@ -48,11 +48,8 @@ const loads = {
 const names = sized({
   quick: [
     "SET",
-    "INCR",
     "GET on a follower",
     "SET by a restricted user on a follower",
-    "SET and DEL",
-    "EXPIRE",
     "HSET beside an index",
     "BITCOUNT",
   ],

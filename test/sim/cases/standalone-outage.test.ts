@@ -1,7 +1,7 @@
 // What clients get under `standalone yes` while a majority is gone for much longer than leader-wait-timeout.
 
 import { expect, test } from "bun:test";
-import { long } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
@@ -228,7 +228,7 @@ test("operators' commands and a script's own errors stay as they are", () => {
   expect(talk.ask("RAFT.NODE REMOVE 1")[0]).toStartWith("-CLUSTERDOWN");
 });
 
-for (const seed of [1, 2, 3])
+for (const seed of sized({ quick: [1], long: [1, 2, 3] }))
   long(test)(`workers lose no job in an outage, and get no error but LOADING (seed ${seed})`, () => {
     const { world } = threeNodes({ standalone: "yes" }, seed);
     const workers = new Workers(world, ["{a}"]);

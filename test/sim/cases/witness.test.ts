@@ -14,7 +14,7 @@ import { VirtualWorld } from "../world/virtual-world.ts";
 import { checkpointSettings, overwrite, save } from "./checkpoint-world.ts";
 import { corruptReply, flipMarks, mark } from "./corruption-world.ts";
 import { Talk } from "./talk.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, longest } from "../../support/long-tests.ts";
 
 const ask = (world, name, ...lines) => new Talk(world, name).ask(...lines);
 
@@ -34,9 +34,12 @@ function runWithTwoClients(seed) {
   return runAllFeaturesSeed(seed, { setting: "witnesses", parts });
 }
 
+longest(test)("a history with a witness and a leader that loses its disk holds", () =>
+  runUntilSeen(["witness-backlog-wipe"], runWithTwoClients),
+);
+
 long(
   test.each([
-    ["a leader that loses its disk", runWithTwoClients, "witness-backlog-wipe"],
     ["a restored disk", runWitnessMachineSeed, "restored-disk"],
     ["a partitioned voter that is replaced", runReplacementSeed, "replace-partitioned"],
   ]),

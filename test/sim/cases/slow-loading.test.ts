@@ -146,3 +146,11 @@ test("a loading node does not call a password wrong that was set while it was do
   world.settle();
   expect(logIn()).toEqual(["OK", "OK", expect.stringMatching(/^-WRONGPASS /)]);
 });
+
+test("a loading node does not deny that there is a password", () => {
+  const world = clusterOf(1);
+  restartSlowly(world);
+  expect(new Talk(world, "n2").ask("AUTH p")[0]).toStartWith("-LOADING ");
+  world.settle();
+  expect(new Talk(world, "n2").ask("AUTH p")).toEqual([`-${errors.authWithoutPassword}`]);
+});

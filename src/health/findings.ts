@@ -94,6 +94,8 @@ const clusterRules: readonly ClusterRule[] = [
 /** Without a leader nothing is written, and nothing read. */
 function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (nodes.some(({ role }) => role === "leader")) return [];
+  // A node that refuses to answer may lead, or know the leader.
+  if (nodes.every(({ problem }) => problem !== null) && nodes.some(({ isAway }) => !isAway)) return [];
   // copy-rules.ts reports a witness that leads.
   if (nodes.some(({ isLeadingWitness }) => isLeadingWitness) || awaitedAmong(nodes).length > 0) return [];
   const busy = busyLeader(nodes);
@@ -194,13 +196,15 @@ function nodesRefusing(nodes: readonly NodeView[]): readonly Finding[] {
   return nodes.flatMap((node): readonly Finding[] => {
     const { address, problem, isAway } = node;
     if (problem === null || isAway) return [];
-    if (!problem.includes("max number of clients"))
+    if (!isCrowded(node))
       return [
         {
-          // Manual: `is running, but does not report its state` The node refuses the login that other nodes accept.
+          // Manual: `is running, but does not report its state` The node refuses the login that other nodes accept, or has yet to load it.
           severity: "hint",
           text: `${address} is running, but does not report its state: ${problem}`,
-          advice: "Use the same requirepass and users on all nodes, so that one login can query them all.",
+          advice: isLoadingLogin(node)
+            ? loadingAdvice
+            : "Use the same requirepass and users on all nodes, so that one login can query them all.",
           command: "",
         },
       ];
@@ -343,6 +347,17 @@ export const loginRefusal: RegExp = /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR AUTH)/
 export const loginAdvice =
   "Give the cluster's token in VLOT_CLUSTER_TOKEN; or --password (or VLOT_REQUIREPASS), and --user for a user other than default.";
 
+const loadingAdvice =
+  "The node is loading or catching up, so it may not know this login yet. Ask another node, or try again later.";
+
+function isLoadingLogin({ problem }: NodeView): boolean {
+  return problem?.startsWith("LOADING") === true;
+}
+
+function isCrowded({ problem }: NodeView): boolean {
+  return problem?.includes("max number of clients") === true;
+}
+
 /** The one finding when no node has told its state because of how it was asked, or no other node is known; otherwise null. */
 function accessProblem(nodes: readonly NodeView[]): Finding | null {
   if (nodes.some(({ problem }) => problem === null)) return null;
@@ -350,6 +365,9 @@ function accessProblem(nodes: readonly NodeView[]): Finding | null {
   const [first] = nodes;
   if (refusing !== undefined)
     return unknown(refusing, `${loginAdvice} The user needs INFO, CONFIG GET and CLUSTER.`);
+  const running = nodes.find((node) => !node.isAway && !isCrowded(node));
+  if (running !== undefined)
+    return unknown(running, isLoadingLogin(running) ? loadingAdvice : "Ask another node.");
   if (first === undefined || !first.isAway) return null;
   const advice = tlsAdvice(first.problem ?? "");
   if (advice !== null) return unknown(first, advice);
@@ -377,7 +395,7 @@ export function tlsAdvice(problem: string): string | null {
 
 function unknown({ address, problem }: NodeView, advice: string): Finding {
   return {
-    // Manual: `The state of the cluster is unknown` The login or the TLS settings are wrong: see the [connection flags](cli.md#connection-flags).
+    // Manual: `The state of the cluster is unknown` The login or the TLS settings are wrong (see the [connection flags](cli.md#connection-flags)), or the node has yet to load that login.
     severity: "risk",
     text: `The state of the cluster is unknown, because ${address} could not be queried: ${problem}`,
     advice,

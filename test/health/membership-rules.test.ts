@@ -37,3 +37,14 @@ test("a refused login is the only finding, and does not say that the cluster is 
     expect.stringMatching(/^risk \| The state of the cluster is unknown.*WRONGPASS.*--password/),
   ]);
 });
+
+test.each([
+  [
+    "LOADING Redis is loading the dataset in memory",
+    /^risk \| The state of the cluster is unknown.*catching up/,
+  ],
+  ["ERR unknown command 'INFO'", /^risk \| The state of the cluster is unknown.*Ask another node/],
+  ["ERR max number of clients reached", /has reached maxclients/],
+])("the only known node refuses with %s, which says nothing about the leader", async (refusal, finding) => {
+  expect(await findingsOf([{ refusal }, well, well])).toEqual([expect.stringMatching(finding)]);
+});

@@ -42,6 +42,7 @@ export interface VoterCountOptions {
 interface Follower extends Member {
   /** Since its last answer, or since this node has led. */
   readonly silentMs: number;
+  readonly matchIndex: number;
   readonly isDead: boolean;
   readonly isLinked: boolean;
   /** It could vote without slowing the cluster down. */
@@ -80,6 +81,8 @@ export class VoterCount {
   #led = { term: 0, sinceMs: 0 };
   /** The voter that is to become a spare once an older member votes again; 0 for none. */
   #standInId: NodeId = 0;
+  /** The commit index when this node first saw too many voters; 0 while there are not. */
+  #surplusIndex = 0;
   #isChanging = false;
   #lastFailure = "";
 
@@ -103,10 +106,14 @@ export class VoterCount {
     // An idle node would tick only every few seconds.
     const isDue = ({ isReady, isSpare }: Follower): boolean => isSpare === true && (isReady || vacancies > 0);
     if (followers.some(isDue) && (vacancies > 0 || followers.some(({ isReady }) => !isReady))) member.wake();
+    const hasSurplus = voterCountOf(membership) > config.get("voter-count");
+    this.#surplusIndex = hasSurplus ? this.#surplusIndex || member.raft.commitIndex : 0;
+    // A voter that has just hung still seems ready. It soon either stores that entry, or is no longer ready.
+    const isInDoubt = ({ isLinked, isReady, matchIndex, voting }: Follower): boolean =>
+      voting && isLinked && isReady && matchIndex < this.#surplusIndex;
+    if (followers.some(isInDoubt)) return member.wake();
     const step =
-      (voterCountOf(membership) > config.get("voter-count")
-        ? demotion(this.#withSelf(followers), membership, this.#standInId)
-        : null) ??
+      (hasSurplus ? demotion(this.#withSelf(followers), membership, this.#standInId) : null) ??
       replacement(followers, membership) ??
       this.#removal(followers) ??
       promotion(followers, membership, vacancies) ??
@@ -169,7 +176,7 @@ export class VoterCount {
     const isLeaving = this.#isLeaving(id);
     if (own === undefined || (!isLeaving && id !== this.#standInId)) return followers;
     const well = { silentMs: 0, isDead: false, isLinked: true, isReady: true, isUnknown: false };
-    return [{ ...own, ...well, isLeaving }, ...followers];
+    return [{ ...own, ...well, matchIndex: Infinity, isLeaving }, ...followers];
   }
 
   #isLeaving(id: NodeId): boolean {
@@ -198,6 +205,7 @@ export class VoterCount {
         {
           ...each,
           silentMs,
+          matchIndex: peer.matchIndex,
           isDead: silentMs >= timeoutMs,
           isLinked,
           isReady: isReady && (each.voting || !isLeaving),

@@ -262,3 +262,14 @@ test("with too many voters, one that has died a moment ago loses its vote", () =
   world.expectCall("n1", ["CONFIG", "SET", "voter-count", "4"], /^OK$/);
   expectMembers(world, "n1 n2:spare n3 n4 n5");
 });
+
+test.each([{}, { n5: witness }])(
+  "with too many voters, those that have hung for a moment lose their votes: %j",
+  (roles) => {
+    const world = formed(5, roles, { "voter-count": "5", "dead-member-timeout": "0" });
+    world.run(1000);
+    for (const name of ["n2", "n3"]) world.machine(name).process.standStill(60_000);
+    world.expectCall("n1", ["CONFIG", "SET", "voter-count", "3"], /^OK$/);
+    expectMembers(world, "n1 n2:spare n3:spare n4 n5");
+  },
+);

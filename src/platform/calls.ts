@@ -77,6 +77,14 @@ export interface OwnAddress {
   readonly isInternal: boolean;
 }
 
+/** Both times begin with the last data of a connection, in either direction. */
+export interface EndOfInput {
+  /** Until the end of the input arrived. */
+  readonly idleMs: number;
+  /** Until now. This is longer if the process was busy or hung. */
+  readonly quietMs: number;
+}
+
 export interface NetworkCalls {
   /** How the runtime waits for sockets, for INFO. */
   readonly multiplexingApi: "epoll" | "kqueue";
@@ -86,8 +94,8 @@ export interface NetworkCalls {
   readonly hasHungUp: (fd: number) => boolean;
   /** How many bytes have arrived for a socket and have not been read: 0 if only its end has. Null if nothing has, or if unknown. */
   readonly unreadBytes: (fd: number) => number | null;
-  /** Milliseconds between the last data of a connection and the end of its input; null if unknown. */
-  readonly idleBeforeEnd: (fd: number) => number | null;
+  /** For a connection whose input has ended; null if unknown. */
+  readonly endOfInput: (fd: number) => EndOfInput | null;
   /** Whether nobody listens on the Unix socket at `path`. False if unknown. */
   readonly isAbandoned: (path: string) => boolean;
   /** Sends to a Unix datagram socket, such as that of systemd. False if it was not sent. */

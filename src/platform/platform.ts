@@ -8,7 +8,7 @@ import { darwin } from "./darwin.ts";
 import { linux } from "./linux/linux.ts";
 import { portable } from "./portable.ts";
 
-export type { AddressSpaceLimit, HeartbeatCalls, OwnAddress, TcpOption } from "./calls.ts";
+export type { AddressSpaceLimit, EndOfInput, HeartbeatCalls, OwnAddress, TcpOption } from "./calls.ts";
 
 /** With the value `portable`, Linux runs on the fallback. For tests. */
 export const platformVariable = "VLOT_PLATFORM";

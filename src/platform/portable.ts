@@ -47,7 +47,7 @@ export const portable: Platform = {
   setTcpOption: nothing,
   hasHungUp: no,
   unreadBytes: unknown,
-  idleBeforeEnd: unknown,
+  endOfInput: unknown,
   isAbandoned: no,
   sendDatagram: no,
   addressesWithoutNetlink: () => [],

@@ -62,7 +62,7 @@ export class Acceptor {
       end: (socket) => {
         if (socket.data === null) return void socket.end();
         const connection = socket.data?.connection;
-        connection?.inputEnded(platform.idleBeforeEnd(connection.fileDescriptor));
+        connection?.inputEnded(platform.endOfInput(connection.fileDescriptor));
       },
       close: (socket) => socket.data?.connection.socketClosed(),
       error: (socket, error) => this.#socketFailed(socket, error),

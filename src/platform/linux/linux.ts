@@ -16,7 +16,7 @@ import * as kernel from "./kernel-files.ts";
 import { detachFromFile, keepProgramInMemory, releaseMappedFiles } from "./mapped-files.ts";
 import { nameCheckOf } from "./name-check.ts";
 import { preferLargePages, releaseBytes } from "./release-pages.ts";
-import { hasHungUp, idleBeforeEnd, setTcpOption, unreadBytes } from "./tcp-socket.ts";
+import { endOfInput, hasHungUp, setTcpOption, unreadBytes } from "./tcp-socket.ts";
 import { isAbandoned, sendDatagram } from "./unix-socket.ts";
 
 /** CLOCK_BOOTTIME. */
@@ -54,7 +54,7 @@ export const linux: Platform = {
   setTcpOption,
   hasHungUp,
   unreadBytes,
-  idleBeforeEnd,
+  endOfInput,
   isAbandoned,
   sendDatagram,
   addressesWithoutNetlink,

@@ -2,7 +2,7 @@
 // of a turn, which on a busy node is too late for a reply that is about to be sent. Linux can be asked at any time.
 
 import { lazily } from "../../base/lazily.ts";
-import type { TcpOption } from "../calls.ts";
+import type { EndOfInput, TcpOption } from "../calls.ts";
 import { systemFunctions } from "../system-library.ts";
 
 const tcpProtocol = 6;
@@ -29,14 +29,11 @@ export function hasHungUp(fileDescriptor: number): boolean {
   return ask(fileDescriptor) && info[0] !== established;
 }
 
-/**
- * For a connection whose input has ended: how many milliseconds after the last data in either direction that was. Null when the system
- * does not say. Unlike the node's own clock, this does not count the time that a busy node took to notice the end.
- */
-export function idleBeforeEnd(fileDescriptor: number): number | null {
+/** As in `Platform`. Unlike the node's own clock, the kernel's times do not depend on when a busy node has read the socket. */
+export function endOfInput(fileDescriptor: number): EndOfInput | null {
   if (!ask(fileDescriptor)) return null;
-  const sinceDataMs = Math.min(info.readUInt32LE(dataReceivedAt), info.readUInt32LE(dataSentAt));
-  return Math.max(0, sinceDataMs - info.readUInt32LE(anythingReceivedAt));
+  const quietMs = Math.min(info.readUInt32LE(dataReceivedAt), info.readUInt32LE(dataSentAt));
+  return { idleMs: Math.max(0, quietMs - info.readUInt32LE(anythingReceivedAt)), quietMs };
 }
 
 function ask(fileDescriptor: number): boolean {

@@ -13,7 +13,7 @@
 // a blocked client is never paused: the node would not notice a disconnect, and would pop the next element for a client that has gone.
 
 import { type GivenArguments, releaseArguments, stringsOf } from "../../base/argument-views.ts";
-import { platform } from "../../platform/platform.ts";
+import { type EndOfInput, platform } from "../../platform/platform.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { droppedCommand, RequestParser } from "../../resp/request-parser.ts";
 import { isForGuests } from "./admission.ts";
@@ -217,11 +217,11 @@ export class ClientConnection implements WindowedInput, BacklogSource {
 
   /**
    * The client sends no more, but may still read, so it gets the replies to what it has sent. Only a blocked command is ended: its client
-   * has nearly always disconnected, and the next element would be lost. `idleMs` is as `Platform.idleBeforeEnd` gives it.
+   * has nearly always disconnected, and the next element would be lost.
    */
-  inputEnded(idleMs: number | null): void {
+  inputEnded(end: EndOfInput | null): void {
     this.#inputEnded = true;
-    if (this.isWaiting) this.#endedInput = new EndedInput(this.#host.clock, this.client, idleMs);
+    if (this.isWaiting) this.#endedInput = new EndedInput(this.#host.clock, this.client, end);
     if (this.#takeover?.isDone === true) this.#socket.end();
     else if (this.client.wait.isForKeys) this.#host.flushLater(this);
     else if (this.client.wait.isBlockingLocal) this.abandon();

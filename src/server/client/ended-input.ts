@@ -3,7 +3,7 @@
 // the connection then, because it may never be answered.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import { platform } from "../../platform/platform.ts";
+import { type EndOfInput, platform } from "../../platform/platform.ts";
 import { outageMsMin } from "./client-wait.ts";
 import type { Client } from "./client.ts";
 
@@ -18,16 +18,16 @@ export class EndedInput {
   constructor(
     clock: Pick<Clock, "after" | "monotonicMs">,
     client: Client,
-    reportedIdleMs: number | null = platform.idleBeforeEnd(client.connection.fileDescriptor),
+    end: EndOfInput | null = platform.endOfInput(client.connection.fileDescriptor),
   ) {
     const { lastActiveAtMs, wait } = client;
-    const idleMs = reportedIdleMs ?? clock.monotonicMs() - lastActiveAtMs;
+    const quietMs = end?.quietMs ?? clock.monotonicMs() - lastActiveAtMs;
     this.#clock = clock;
     this.#client = client;
-    this.#activeAtMs = clock.monotonicMs() - idleMs;
-    wait.inputEnded(idleMs);
-    if (idleMs >= outageMsMin) wait.isDelayed = true;
-    else this.#timer = clock.after(outageMsMin - idleMs, this.#check);
+    this.#activeAtMs = clock.monotonicMs() - quietMs;
+    wait.inputEnded(end?.idleMs ?? quietMs);
+    if (quietMs >= outageMsMin) wait.isDelayed = true;
+    else this.#timer = clock.after(outageMsMin - quietMs, this.#check);
   }
 
   /** That reply may be the last one before the pop. */

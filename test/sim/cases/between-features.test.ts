@@ -565,3 +565,21 @@ test("a write that is lost on its way to another shard is sent again, although t
   expect(client.ask("GET {b}count")).toEqual(["2", "2"]);
   expect(world.shards[1].leader).toBe(remote);
 });
+
+test("a pop takes nothing for a client that has left while its gateway hung for a second", () => {
+  const timeouts = { "election-timeout": "1000", "request-timeout": "200", "response-timeout": "1000" };
+  const { world, whole, leader } = worldOf({ settings: timeouts });
+  const gateway = world.addGateway();
+  const worker = whole.connect(gateway.name);
+  worker.send(["GET", "warm"], () => undefined);
+  whole.run(200);
+  gateway.freeze();
+  worker.send(["BLPOP", "jobs", "0"], () => undefined);
+  whole.run(100);
+  worker.close();
+  const producer = world.talk(leader, "RPUSH jobs one");
+  whole.run(1000);
+  gateway.resume();
+  whole.run(3000);
+  expect(producer.ask("LRANGE jobs 0 -1")).toEqual(["[one]"]);
+});

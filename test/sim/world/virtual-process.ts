@@ -345,7 +345,7 @@ export function adopt(server: Server, config: Config, end: VirtualEnd): EndHandl
   return {
     data: (chunk) => client.connection.received(chunk),
     drain: () => client.connection.drained(),
-    ended: () => client.connection.inputEnded(end.idleBeforeEndMs),
+    ended: () => client.connection.inputEnded(end.endOfInput),
     closed: () => client.connection.socketClosed(),
   };
 }

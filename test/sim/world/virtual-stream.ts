@@ -2,6 +2,7 @@
 // at any place, holds a bounded number of bytes, and stands still while its direction is cut off or its reader does not
 // read. An end may be gone with its process: then what arrives is answered with a reset once its machine is up again.
 
+import type { EndOfInput } from "../../../src/platform/platform.ts";
 import { FrameWatch } from "./frame-watch.ts";
 import type { Station, VirtualNetwork } from "./virtual-network.ts";
 
@@ -99,9 +100,10 @@ export class VirtualEnd {
     return this.#inbox[0]?.sentMs ?? Infinity;
   }
 
-  /** As `Platform.idleBeforeEnd`. */
-  get idleBeforeEndMs(): number {
-    return Math.max(0, this.#endAtMs - this.#dataAtMs);
+  /** As `Platform.endOfInput`. */
+  get endOfInput(): EndOfInput {
+    const quietMs = this.#network.time.nowMs - this.#dataAtMs;
+    return { idleMs: Math.max(0, this.#endAtMs - this.#dataAtMs), quietMs };
   }
 
   get isOver(): boolean {

@@ -41,8 +41,8 @@ export class CatchUpWaits {
   /** The client whose wait has just ended, while its input is processed. */
   #released: Client | null = null;
   #releasedShards: OtherShards | null = null;
-  /** All of that input had arrived when the wait began; otherwise the wait counts for the first command only. */
-  #isForAllInput = false;
+  /** The wait counts for the commands in so many bytes of its input, which had arrived when it began. */
+  #releasedBytes = 0;
 
   constructor(cluster: Pick<ClusterPort, "catchUp" | "hasNewestState" | "leading">) {
     this.#cluster = cluster;
@@ -72,7 +72,7 @@ export class CatchUpWaits {
   /** For a local command that only has to wait with its reply: the catch-up that it needs, or null. The client's queue advances when that is done. */
   alongside(client: Client, command: LocalCommand, args: readonly string[]): CatchUp | null {
     if (!needsCatchUp(client.context, command, args)) return null;
-    if (client === this.#released && this.#isForAllInput) return null;
+    if (this.#isReleased(client)) return null;
     const { connection } = client;
     const newest = this.#alongside.get(client);
     if (newest !== undefined && connection.usedBytes <= newest.receivedBytes) return newest;
@@ -105,18 +105,15 @@ export class CatchUpWaits {
 
   /** With `shards` the client waits for messages, which a leader usually has; otherwise for the users. */
   #hold(client: Client, shards: OtherShards | null = null): boolean {
-    if (client === this.#released && this.#hasWaitedFor(shards)) {
-      if (!this.#isForAllInput) this.#released = null;
-      return false;
-    }
+    if (this.#isReleased(client) && this.#hasWaitedFor(shards)) return false;
     if (this.#waiting.has(client)) return true;
-    const { lastActiveAtMs } = client;
+    const { receivedBytes } = client.connection;
     const release = (hasCaughtUp: boolean): void => {
       this.#waiting.delete(client);
       this.#unsubscribing.delete(client);
       this.#released = client;
       this.#releasedShards = shards;
-      this.#isForAllInput = client.lastActiveAtMs === lastActiveAtMs;
+      this.#releasedBytes = receivedBytes;
       client.access.hasNewestUsers = hasCaughtUp;
       client.connection.resume();
       client.access.hasNewestUsers = false;
@@ -126,6 +123,10 @@ export class CatchUpWaits {
       shards === null ? this.#cluster.catchUp(release) : client.inbox.afterCommitted(shards, release);
     if (isWaiting) this.#waiting.add(client);
     return isWaiting;
+  }
+
+  #isReleased(client: Client): boolean {
+    return client === this.#released && client.connection.usedBytes <= this.#releasedBytes;
   }
 
   /** Whether the wait that has just ended has included that of `#hold` for `wanted`. A leader that waits for messages does not catch up. */

@@ -4,6 +4,7 @@
 import { expect, test } from "bun:test";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { textOf } from "../world/virtual-client.ts";
+import { VirtualWorld } from "../world/virtual-world.ts";
 
 const channel = "__keyspace@0__:{b}k";
 
@@ -184,3 +185,34 @@ test.each([0, 1, 2])(
     expect(coming.received).toEqual([`[subscribe, ${channel}, 1]`]);
   },
 );
+
+test("UNSUBSCRIBE does not use a catch-up that began before it arrived", () => {
+  const settings = { "election-timeout": "4000", "follower-mode": "proxy" };
+  const world = new VirtualWorld({ seed: 1, machines: 3, settings });
+  world.formCluster();
+  const follower = world.machines.find((each) => each !== world.leader);
+  const [other, subscriber] = [world.connect(follower.name), world.connect(follower.name)];
+  for (const client of [other, subscriber]) {
+    client.send(["HELLO", "3"], () => undefined);
+    client.send(["SUBSCRIBE", "news"], null);
+  }
+  world.run(200);
+  follower.disk.capacityBytes = 0;
+  const hasRefused = () =>
+    follower.process.node.member.raft.lastIndex < world.leader.process.node.member.raft.lastIndex;
+  for (; !hasRefused(); world.run(20)) world.call(world.leader.name, ["SET", "large", "x".repeat(30_000)]);
+  world.call(world.leader.name, ["PUBLISH", "news", "first"]);
+  // The PUBLISH begins a catch-up because of the other client, and starts when that one has timed out.
+  other.send(["UNSUBSCRIBE", "news"], null);
+  world.run(100);
+  subscriber.send(["PUBLISH", "elsewhere", "x"], () => undefined);
+  world.run(1950);
+  subscriber.send(["UNSUBSCRIBE", "news"], null);
+  world.run(200);
+  follower.disk.capacityBytes = Infinity;
+  world.run(2500);
+  expect(subscriber.pushes.slice(1).map(textOf)).toEqual([
+    "[message, news, first]",
+    "[unsubscribe, news, 0]",
+  ]);
+});

@@ -21,11 +21,12 @@ export class EndedInput {
     end: EndOfInput | null = platform.endOfInput(client.connection.fileDescriptor),
   ) {
     const { lastActiveAtMs, wait } = client;
-    const quietMs = end?.quietMs ?? clock.monotonicMs() - lastActiveAtMs;
+    const quietMs = Math.max(end?.quietMs ?? 0, clock.monotonicMs() - lastActiveAtMs);
     this.#clock = clock;
     this.#client = client;
     this.#activeAtMs = clock.monotonicMs() - quietMs;
-    wait.inputEnded(end?.idleMs ?? quietMs);
+    // The kernel takes the message that ends a TLS session for data, so it sees no time between the last data and the end.
+    wait.inputEnded(end === null || client.encryption !== null ? quietMs : end.idleMs);
     if (quietMs >= outageMsMin) wait.isDelayed = true;
     else this.#timer = clock.after(outageMsMin - quietMs, this.#check);
   }

@@ -243,3 +243,19 @@ scenario(
     expect(await isServed(tlsPort, authority.client(null))).toBe(true);
   },
 );
+
+scenario("a client that ends its TLS session during a pause gets no element", async (place) => {
+  const { node, tlsPort, authority } = await serve(place);
+  const socket = connect({ port: tlsPort, host: "127.0.0.1", ...authority.client() });
+  await once(socket, "secureConnect");
+  expect(await node.ask("RPUSH", "jobs", "one")).toBe(1);
+  expect(await node.ask("CLIENT", "PAUSE", "60000", "WRITE")).toBe("OK");
+  socket.write("BLPOP jobs 0\r\n");
+  await until("it is held", async () => (await node.ask("INFO", "clients")).includes("blocked_clients:1"));
+  await Bun.sleep(50);
+  socket.resume().end();
+  await Bun.sleep(50);
+  expect(await node.ask("CLIENT", "UNPAUSE")).toBe("OK");
+  await until("the connection has ended", () => socket.closed);
+  expect(await node.ask("LRANGE", "jobs", "0", "-1")).toEqual(["one"]);
+});

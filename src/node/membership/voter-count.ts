@@ -108,12 +108,10 @@ export class VoterCount {
     if (followers.some(isDue) && (vacancies > 0 || followers.some(({ isReady }) => !isReady))) member.wake();
     const hasSurplus = voterCountOf(membership) > config.get("voter-count");
     this.#surplusIndex = hasSurplus ? this.#surplusIndex || member.raft.commitIndex : 0;
-    // A voter that has just hung still seems ready. It soon either stores that entry, or is no longer ready.
-    const isInDoubt = ({ isLinked, isReady, matchIndex, voting }: Follower): boolean =>
-      voting && isLinked && isReady && matchIndex < this.#surplusIndex;
-    if (followers.some(isInDoubt)) return member.wake();
+    const members = this.#withSelf(followers);
+    if (isDemotionInDoubt(members, this.#surplusIndex)) return member.wake();
     const step =
-      (hasSurplus ? demotion(this.#withSelf(followers), membership, this.#standInId) : null) ??
+      (hasSurplus ? demotion(members, membership, this.#standInId) : null) ??
       replacement(followers, membership) ??
       this.#removal(followers) ??
       promotion(followers, membership, vacancies) ??
@@ -264,7 +262,8 @@ function replacement(followers: readonly Follower[], membership: Membership): St
 
 function successorOf(voter: Member, followers: readonly Follower[]): Follower | undefined {
   return followers.find(
-    ({ isReady, isSpare, isWitness }) => isSpare && isReady && isWitness === voter.isWitness,
+    ({ isLinked, isReady, isSpare, isWitness }) =>
+      isSpare && isLinked && isReady && isWitness === voter.isWitness,
   );
 }
 
@@ -299,12 +298,21 @@ function relief(members: readonly Follower[], membership: Membership): Step | nu
 
 /** A witness fills a vacancy only as the first one beside two data nodes, so that it never takes the place of a copy that is needed. */
 function promotion(followers: readonly Follower[], { members }: Membership, vacancies: number): Step | null {
-  const spares = followers.filter(({ isReady, isSpare }) => isSpare && isReady);
+  const spares = followers.filter(({ isLinked, isReady, isSpare }) => isSpare && isLinked && isReady);
   const lacksWitness = witnessCountOf(members) === 0 && members.filter(isDataVoter).length >= 2;
   const spare = spares.find(({ isWitness }) => !isWitness) ?? (lacksWitness ? spares[0] : undefined);
   if (vacancies <= 0 || spare === undefined) return null;
   const text = `Promoting node ${describeMember(spare)}, because there are fewer voters than voter-count`;
   return { change: { kind: "allow-promotion", id: spare.id }, text };
+}
+
+/**
+ * A voter that has just hung still seems ready. It soon either stores the entry at `index`, or is no longer ready. A voter that shuts down is
+ * lost in any case, so its demotion need not wait for that.
+ */
+function isDemotionInDoubt(members: readonly Follower[], index: number): boolean {
+  const voters = members.filter(({ isLinked, isReady, voting }) => voting && isLinked && isReady);
+  return !voters.some(({ isLeaving }) => isLeaving) && voters.some(({ matchIndex }) => matchIndex < index);
 }
 
 /** The order of the choice is: dead, disconnected, behind, shutting down, the stand-in, a witness, the newest. */

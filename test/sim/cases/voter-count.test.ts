@@ -273,3 +273,20 @@ test.each([{}, { n5: witness }])(
     expectMembers(world, "n1 n2:spare n3:spare n4 n5");
   },
 );
+
+test("a voter hands its vote over at once although another has just hung", () => {
+  const world = formed(4, {}, { "election-timeout": "5000", "dead-member-timeout": "0" });
+  world.run(1000);
+  world.machine("n2").process.standStill(60_000);
+  expect(terminate(world, ["n3"])).toBeLessThan(1000);
+  expect(membersOf(world)).toBe("n1 n2 n3:spare n4");
+});
+
+test("a spare whose link is lost succeeds no voter", () => {
+  const world = formed(4, {}, { "election-timeout": "5000", "dead-member-timeout": "0" });
+  world.run(1000);
+  world.machine("n4").kill();
+  world.run(20);
+  expect(terminate(world, ["n3"])).toBeLessThan(1000);
+  expect(membersOf(world)).toBe("n1 n2 n3 n4:spare");
+});

@@ -78,9 +78,9 @@ function readHello(args: readonly string[], current: 2 | 3): HelloRequest | stri
   return { protocol, login: user === undefined ? null : { user, password }, name };
 }
 
-/** Clients give up after WRONGPASS, so a node that may just lack the user or the password asks them to try again. */
-function loginError({ cluster }: Pick<LocalContext, "cluster">, error: string = errors.wrongPass): string {
-  return cluster.isBehind ? errors.loading : error;
+/** Clients give up after WRONGPASS, so a node that may just lack the user asks them to try again. */
+function loginError({ cluster }: Pick<LocalContext, "cluster">): string {
+  return cluster.isBehind ? errors.loading : errors.wrongPass;
 }
 
 function runHello(context: LocalContext, args: readonly string[]): void {
@@ -132,7 +132,9 @@ const auth = localCommand({
     const { access } = context.server;
     if (args.length > 3) return reply.error(errors.syntax);
     if (args.length === 2 && access.user(defaultUserName)?.needsNoPassword === true) {
-      return reply.error(loginError(context, errors.authWithoutPassword));
+      // Some clients ignore that error and go on, which must remain possible on a node that serves.
+      const { isBehind, isLoading } = context.cluster;
+      return reply.error(isBehind && isLoading ? errors.loading : errors.authWithoutPassword);
     }
     const user = args.length === 2 ? defaultUserName : (args[1] as string);
     const password = args[args.length - 1] as string;

@@ -28,7 +28,7 @@ import {
 } from "./membership-rules.ts";
 import { haltedNodes } from "./halted-nodes.ts";
 import { nodeRules, turnsClientsAway } from "./node-rules.ts";
-import type { LongWaitView, NodeAnswer, NodeView } from "./node-view.ts";
+import { type LongWaitView, type NodeAnswer, type NodeView, areAllUnreported } from "./node-view.ts";
 import {
   autoInitWithheld,
   clusterErrorsShown,
@@ -94,8 +94,7 @@ const clusterRules: readonly ClusterRule[] = [
 /** Without a leader nothing is written, and nothing read. */
 function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (nodes.some(({ role }) => role === "leader")) return [];
-  // A node that refuses to answer may lead, or know the leader.
-  if (nodes.every(({ problem }) => problem !== null) && nodes.some(({ isAway }) => !isAway)) return [];
+  if (areAllUnreported(nodes)) return [];
   // copy-rules.ts reports a witness that leads.
   if (nodes.some(({ isLeadingWitness }) => isLeadingWitness) || awaitedAmong(nodes).length > 0) return [];
   const busy = busyLeader(nodes);

@@ -234,7 +234,7 @@ export function turnsClientsAway(node: Pick<NodeView, "address" | "role">): Find
   return {
     // Manual: `has reached maxclients` The node refuses new connections. It is `DOWN` on the leader.
     severity: leads ? "down" : "risk",
-    text: `${node.address} has reached maxclients and refuses new connections.${leads ? " It is the leader, so new clients cannot write." : ""}`,
+    text: `${node.address} has reached maxclients and refuses new connections.${leads ? " It is the leader, so new clients can write only through a node or gateway that forwards." : ""}`,
     advice: clientsAdvice,
     command: "",
   };

@@ -383,3 +383,8 @@ function workloadIn(statistics: InfoFields): Workload | null {
   }
   return { calls, micros };
 }
+
+/** No node has reported its state, although one runs. That one may lead, or know the leader. */
+export function areAllUnreported(nodes: readonly NodeView[]): boolean {
+  return nodes.every(({ problem }) => problem !== null) && nodes.some(({ isAway }) => !isAway);
+}

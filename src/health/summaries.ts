@@ -1,7 +1,7 @@
 // One-line summaries: of each shard in a list, and of the whole cluster, whether writes work and which node leads.
 
 import type { Finding, Severity } from "./finding.ts";
-import type { NodeView } from "./node-view.ts";
+import { type NodeView, areAllUnreported } from "./node-view.ts";
 
 export interface ShardSummary {
   /** From 1 on, in the order of the view. */
@@ -52,6 +52,7 @@ export interface Headline {
 /** `leader` is the node that has answered as such. */
 export function leaderText(leader: NodeView | undefined, nodes: readonly NodeView[]): string {
   if (leader !== undefined) return `${leader.address} is the leader`;
+  if (areAllUnreported(nodes)) return "the leader is unknown";
   return nodes.some(({ busyLeader }) => busyLeader !== null) ? "the leader is busy" : "no node is the leader";
 }
 

@@ -235,7 +235,7 @@ test("a node that turns clients away is not taken for one that is gone", async (
   const follower = { info: { raft_role: "follower", raft_leader_id: 2 } };
   const crowded = { refusal: "ERR max number of clients reached" };
   expect(await findings(follower, crowded, follower)).toEqual([
-    "down: 10.0.0.1:2 has reached maxclients and refuses new connections. It is the leader, so new clients cannot write.",
+    "down: 10.0.0.1:2 has reached maxclients and refuses new connections. It is the leader, so new clients can write only through a node or gateway that forwards.",
   ]);
   expect(
     (await findings(withClients(100), well, withClients(90))).map((finding) => finding.slice(0, 34)),

@@ -137,9 +137,9 @@ function logIn(
   logins.verify(login, (error) =>
     later.answer((reply) => {
       if (error !== null) return reply.error(error);
-      client.access.hasNewestUsers = true;
+      client.access.newestUsersBytes = Infinity;
       command.run(client.context, args);
-      client.access.hasNewestUsers = false;
+      client.access.newestUsersBytes = -1;
     }),
   );
 }

@@ -114,9 +114,9 @@ export class CatchUpWaits {
       this.#released = client;
       this.#releasedShards = shards;
       this.#releasedBytes = receivedBytes;
-      client.access.hasNewestUsers = hasCaughtUp;
+      client.access.newestUsersBytes = hasCaughtUp ? receivedBytes : -1;
       client.connection.resume();
-      client.access.hasNewestUsers = false;
+      client.access.newestUsersBytes = -1;
       this.#released = null;
     };
     const isWaiting =

@@ -22,8 +22,8 @@ const newcomer: ClientIdentity = { user: defaultUserName, isUser: true, isNode: 
 export class ClientAccess implements ClientAccessPort {
   /** All its commands are allowed, so they need no check. */
   isUnrestricted = false;
-  /** Set while commands are dispatched for which the node has just caught up with the leader. */
-  hasNewestUsers = false;
+  /** For the commands in so many bytes of its input, the node has just caught up with the leader. -1 at other times. */
+  newestUsersBytes = -1;
   readonly #client: Client;
   readonly #access: AccessControl;
   readonly #confirmation: LoginConfirmation;
@@ -95,9 +95,9 @@ export class ClientAccess implements ClientAccessPort {
 
   /** Acts for a client whose login a gateway has proven. */
   assume(user: string): void {
-    this.hasNewestUsers = true;
+    this.newestUsersBytes = Infinity;
     this.#become({ user, isUser: true, isNode: false }, true);
-    this.hasNewestUsers = false;
+    this.newestUsersBytes = -1;
   }
 
   /** Returns to the state of a new connection. */
@@ -114,7 +114,9 @@ export class ClientAccess implements ClientAccessPort {
     this.#hasLoggedIn = hasLoggedIn;
     const user = identity.isUser ? this.#access.user(identity.user) : undefined;
     this.#userId = user === undefined ? identity.user : userIdOf(user);
-    this.#confirmation.begin(hasLoggedIn && identity.isUser && !this.hasNewestUsers);
+    const hasNewestUsers =
+      this.newestUsersBytes >= 0 && this.#client.connection.usedBytes <= this.newestUsersBytes;
+    this.#confirmation.begin(hasLoggedIn && identity.isUser && !hasNewestUsers);
     this.#update();
   }
 

@@ -279,3 +279,21 @@ test.each(["ACL DELUSER u", "ACL SETUSER u resetchannels"])(
     }
   },
 );
+
+test("a RESET that arrives during a catch-up does not pass a new password", () => {
+  const world = worldOf(featureLevel, { "cluster-password": "peers" });
+  const talk = new Talk(world, follower, "SET secret value");
+  world.network.latencyMs = 10;
+  talk.send("ACL USERS");
+  world.run(5);
+  world.machine(follower).process.standStill(80);
+  world.run(25);
+  world.network.latencyMs = 0;
+  const heal = world.network.cut(leader, follower);
+  expect(new Talk(world, leader).ask("ACL SETUSER default resetpass >new")).toEqual(["OK"]);
+  talk.send("RESET");
+  world.run(80);
+  heal();
+  world.run(1000);
+  expect(talk.ask("GET secret").at(-1)).toStartWith("-NOAUTH");
+});

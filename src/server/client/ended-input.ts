@@ -25,8 +25,9 @@ export class EndedInput {
     this.#clock = clock;
     this.#client = client;
     this.#activeAtMs = clock.monotonicMs() - quietMs;
-    // The kernel takes the message that ends a TLS session for data, so it sees no time between the last data and the end.
-    wait.inputEnded(end === null || client.encryption !== null ? quietMs : end.idleMs);
+    wait.inputEnded(
+      end === null ? quietMs : client.encryption === null ? end.idleMs : idleMsOfTls(end, quietMs),
+    );
     if (quietMs >= outageMsMin) wait.isDelayed = true;
     else this.#timer = clock.after(outageMsMin - quietMs, this.#check);
   }
@@ -59,4 +60,13 @@ export class EndedInput {
   #endPop(): void {
     if (this.#client.wait.popsForGoneClient) this.#client.connection.abandon();
   }
+}
+
+/**
+ * The kernel takes the message that ends a TLS session for data, so the time counts from when this process read the last command. After a
+ * hang, that says nothing, and the client is assumed to have waited.
+ */
+function idleMsOfTls(end: EndOfInput, quietMs: number): number {
+  const sinceEndMs = end.quietMs - end.idleMs;
+  return sinceEndMs >= outageMsMin ? quietMs : quietMs - sinceEndMs;
 }

@@ -315,7 +315,9 @@ function promoteLearner(state: RaftState): void {
     const isInTouch = state.nowMs - learner.heardMs < state.tuning.electionTimeoutMs;
     // The one entry that it may lack could be gone from the log: then it lacks a snapshot.
     const needsSnapshot = learner.matchIndex + 1 < state.log.firstIndex;
-    if (!isCaughtUp || needsSnapshot || !isInTouch || learner.full) continue;
+    // A spare that hung just before it became a learner lacks only that entry.
+    const hasMembership = learner.matchIndex >= state.memberships.effectiveIndex;
+    if (!isCaughtUp || !hasMembership || needsSnapshot || !isInTouch || learner.full) continue;
     const promoted = changeMembership(state.memberships.effective, { kind: "promote", id: learner.id });
     if (promoted === "witness-majority") continue;
     if (typeof promoted !== "string") appendMembership(state, promoted, state.log.lastStampMs);

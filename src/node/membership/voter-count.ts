@@ -6,6 +6,7 @@
 //   a voter shuts down, and a spare of its role is current the spare becomes a learner, so that there are too many voters next
 //   a current spare is older than a voter of its role      the same; so a node that has restarted gets its vote back
 //   too many voters                                        one becomes a spare
+//   a learner is absent, and a spare can take its place    the learner becomes a spare
 //   a spare or a learner is dead                           it is removed; it counts for no majority
 //   a non-voting replica is dead                           it is removed once another has joined since its last answer, and is current
 //
@@ -17,7 +18,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
 import { type Administration } from "./administration.ts";
-import { isCurrent, isDataVoter, type Leader } from "./copies.ts";
+import { isCurrent, isDataVoter, isInTouch, type Leader } from "./copies.ts";
 import { vacancyCount } from "./majority.ts";
 import type { Transport } from "../../peer/transport.ts";
 import { areMostWitnesses, type MembershipChange } from "../../raft/membership.ts";
@@ -45,6 +46,8 @@ interface Follower extends Member {
   readonly matchIndex: number;
   readonly isDead: boolean;
   readonly isLinked: boolean;
+  /** It has answered this leader before, and is now disconnected or silent. */
+  readonly isAbsent: boolean;
   /** It could vote without slowing the cluster down. */
   readonly isReady: boolean;
   /** It is connected and may be ready, but this node has led too briefly to know. */
@@ -109,11 +112,12 @@ export class VoterCount {
     const hasSurplus = voterCountOf(membership) > config.get("voter-count");
     this.#surplusIndex = hasSurplus ? this.#surplusIndex || member.raft.commitIndex : 0;
     const members = this.#withSelf(followers);
-    if (isDemotionInDoubt(members, this.#surplusIndex)) return member.wake();
+    if (isDemotionInDoubt(members, membership, this.#surplusIndex)) return member.wake();
     const step =
       (hasSurplus ? demotion(members, membership, this.#standInId) : null) ??
       replacement(followers, membership) ??
       this.#removal(followers) ??
+      withdrawal(followers) ??
       promotion(followers, membership, vacancies) ??
       (vacancies === 0 ? (relief(this.#withSelf(followers), membership) ?? this.#giveBack(followers)) : null);
     if (step !== null) this.#take(step);
@@ -173,7 +177,14 @@ export class VoterCount {
     const own = membership.members.find((each) => each.id === id);
     const isLeaving = this.#isLeaving(id);
     if (own === undefined || (!isLeaving && id !== this.#standInId)) return followers;
-    const well = { silentMs: 0, isDead: false, isLinked: true, isReady: true, isUnknown: false };
+    const well = {
+      silentMs: 0,
+      isDead: false,
+      isLinked: true,
+      isAbsent: false,
+      isReady: true,
+      isUnknown: false,
+    };
     return [{ ...own, ...well, matchIndex: Infinity, isLeaving }, ...followers];
   }
 
@@ -206,6 +217,7 @@ export class VoterCount {
           matchIndex: peer.matchIndex,
           isDead: silentMs >= timeoutMs,
           isLinked,
+          isAbsent: peer.matchIndex > 0 && !(isLinked && isInTouch(peer, this.#options)),
           isReady: isReady && (each.voting || !isLeaving),
           isUnknown: isNew && isLinked && !isLeaving && silentMs < deadMsMin,
           isLeaving,
@@ -260,6 +272,16 @@ function replacement(followers: readonly Follower[], membership: Membership): St
   return null;
 }
 
+/** A learner that has stopped would keep its place from the spares. */
+function withdrawal(followers: readonly Follower[]): Step | null {
+  const learner = followers.find(
+    (each) => !hasFinalRole(each) && each.isAbsent && successorOf(each, followers) !== undefined,
+  );
+  if (learner === undefined) return null;
+  const text = `Making node ${describeMember(learner)} a spare, because it does not answer and another spare is current`;
+  return { change: { kind: "demote", id: learner.id, isSpare: true }, text };
+}
+
 function successorOf(voter: Member, followers: readonly Follower[]): Follower | undefined {
   return followers.find(
     ({ isLinked, isReady, isSpare, isWitness }) =>
@@ -307,12 +329,18 @@ function promotion(followers: readonly Follower[], { members }: Membership, vaca
 }
 
 /**
- * A voter that has just hung still seems ready. It soon either stores the entry at `index`, or is no longer ready. A voter that shuts down is
- * lost in any case, so its demotion need not wait for that.
+ * A voter that has just hung still seems ready. It soon either stores the entry at `index`, or is no longer ready. A voter that shuts down
+ * need not wait for that if those that have stored the entry are a majority without it.
  */
-function isDemotionInDoubt(members: readonly Follower[], index: number): boolean {
-  const voters = members.filter(({ isLinked, isReady, voting }) => voting && isLinked && isReady);
-  return !voters.some(({ isLeaving }) => isLeaving) && voters.some(({ matchIndex }) => matchIndex < index);
+function isDemotionInDoubt(members: readonly Follower[], membership: Membership, index: number): boolean {
+  const voters = members.filter(({ voting }) => voting);
+  const ready = voters.filter(({ isLinked, isReady }) => isLinked && isReady);
+  if (ready.every(({ matchIndex }) => matchIndex >= index)) return false;
+  const staying = ready.filter(({ isLeaving, matchIndex }) => !isLeaving && matchIndex >= index);
+  const voterCount = voterCountOf(membership);
+  // `members` lacks the leader if that keeps its vote.
+  const certainCount = staying.length + voterCount - voters.length;
+  return !ready.some(({ isLeaving }) => isLeaving) || 2 * certainCount <= voterCount - 1;
 }
 
 /** The order of the choice is: dead, disconnected, behind, shutting down, the stand-in, a witness, the newest. */

@@ -290,3 +290,20 @@ test("a spare whose link is lost succeeds no voter", () => {
   expect(terminate(world, ["n3"])).toBeLessThan(1000);
   expect(membersOf(world)).toBe("n1 n2 n3 n4:spare");
 });
+
+test("a spare that has just hung gets no vote from a voter that shuts down", () => {
+  const world = formed(5, {}, { "dead-member-timeout": "0" });
+  world.run(1000);
+  world.machine("n4").process.standStill(60_000);
+  terminate(world, ["n3"]);
+  expect(membersOf(world)).toBe("n1 n2 n3:spare n4:spare n5");
+});
+
+test("a voter that shuts down keeps its vote while voters that have just hung leave no majority without it", () => {
+  const world = formed(6, { n6: witness }, { "voter-count": "5", "dead-member-timeout": "0" });
+  world.run(1000);
+  for (const name of ["n2", "n3"]) world.machine(name).process.standStill(60_000);
+  world.expectCall("n1", ["CONFIG", "SET", "voter-count", "3"], /^OK$/);
+  terminate(world, ["n5"]);
+  world.expectCall("n1", ["INCR", "k"], /^1$/);
+});

@@ -254,7 +254,9 @@ scenario("a client that ends its TLS session during a pause gets no element", as
   await until("it is held", async () => (await node.ask("INFO", "clients")).includes("blocked_clients:1"));
   await Bun.sleep(50);
   socket.resume().end();
-  await Bun.sleep(50);
+  await once(socket, "finish");
+  // The node reads the end of the input no later than this command.
+  expect(await node.ask("PING")).toBe("PONG");
   expect(await node.ask("CLIENT", "UNPAUSE")).toBe("OK");
   await until("the connection has ended", () => socket.closed);
   expect(await node.ask("LRANGE", "jobs", "0", "-1")).toEqual(["one"]);

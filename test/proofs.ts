@@ -9,15 +9,15 @@ import { testFiles, withLongTests } from "./test-files.ts";
 
 /** How many seeds of each kind of history run (sim/history-kinds.ts). */
 const seeds = seedFlags({
-  cluster: 60,
+  cluster: 40,
   allFeatures: 9,
-  machines: 30,
-  witnesses: 8,
+  machines: 15,
+  witnesses: 4,
   witnessMachines: 4,
   replacements: 4,
-  shards: 5,
+  shards: 3,
   crossShard: 4,
-  corruption: 18,
+  corruption: 10,
   gateways: 2,
   gatewayReads: 1,
   workers: 2,

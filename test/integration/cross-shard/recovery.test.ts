@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Cluster } from "../../support/cluster.ts";
 import { foundedNode } from "../../support/founded-node.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
@@ -172,7 +172,7 @@ async function rejoinsInDoubt(place: Place, role: "home" | "participant"): Promi
   expect(lefts).not.toContain(null);
 }
 
-for (const role of ["home", "participant"] as const)
+for (const role of sized({ quick: ["home"], long: ["home", "participant"] } as const))
   long(scenario)(`a shard that rejoins ends the transactions that were in doubt, as their ${role}`, (place) =>
     rejoinsInDoubt(place, role),
   );

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { errors } from "../../../src/resp/errors.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { long } from "../../support/long-tests.ts";
+import { longest } from "../../support/long-tests.ts";
 import { canLimitMemory, limitMemory } from "../../support/memory-cgroup.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -74,7 +74,7 @@ if (canLimitMemory()) {
     expect(killed()).toEqual([]);
   });
 
-  long(scenario)(
+  longest(scenario)(
     "a policy without maxmemory evicts nothing, and doctor's command makes it evict",
     async (place) => {
       const cluster = new Cluster(place, freePorts(1), { flags: ["--maxmemory-policy", "allkeys-lru"] });

@@ -70,6 +70,7 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   "pipeline-passes-script": 2,
   "pop-blocks-unconfirmed": 104,
   "promise-does-not-bind-itself": 21,
+  "promote-early": 5,
   "proxy-sends-again": 3,
   "query-sees-index-changes": 2,
   "read-ignores-lock": 12,

@@ -13,6 +13,7 @@ import { type Connection, errorOf, type Operation, signaturesOf, timeoutMsOf } f
  *   memory        the process, or a node, is short of memory
  *   disk          a node is short of disk space
  *   full log      the node takes no entries until its snapshot is written
+ *   no commit     the leader has had entries for an election timeout without committing one, as behind a large entry on a slow line
  *   restart       all nodes of a shard restart, without waiting for gateways to catch up
  *   snapshot      the node has installed a snapshot in the place of entries that it has not applied
  *   successor     one of several shards has a new leader that had just done so
@@ -37,6 +38,7 @@ export type CauseKind =
   | "memory"
   | "disk"
   | "full log"
+  | "no commit"
   | "restart"
   | "snapshot"
   | "successor"
@@ -240,7 +242,7 @@ export const acceptedDeviations: readonly Row[] = [
     deviation: "overtaken message",
     cause:
       "The subscriber's shard has not answered for an `election-timeout`, so that `PUBLISH` on another shard did not wait for it.",
-    holds: ({ had }) => had("server") || had("lossy"),
+    holds: ({ had }) => had("server") || had("lossy") || had("no commit"),
   },
   {
     deviation: "overtaken notification",

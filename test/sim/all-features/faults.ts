@@ -142,6 +142,11 @@ export class Faults {
       else now.left = void now.left?.();
       if (member?.compactor.holdsWrites === true) now.emptied ??= beginCause(context, "full log", [machine]);
       else now.emptied = void now.emptied?.();
+      const { commitIndex, lastIndex } = member?.raft ?? {};
+      if (!leading || commitIndex === lastIndex || commitIndex !== before.commitIndex)
+        Object.assign(now, { commitIndex, committedAtMs: nowMs, stall: undefined });
+      else if (nowMs - now.committedAtMs >= context.swarm.electionTimeoutMs)
+        (now.stall ??= context.causes.begin("no commit", machine.name, nowMs)).toMs = nowMs;
       if (!leading) now.end?.();
       if (leading !== before.leading)
         now.end = leading && shards.length === 1 ? beginCause(context, "leading", [machine]) : undefined;

@@ -119,7 +119,7 @@ export class VoterCount {
       this.#removal(followers) ??
       withdrawal(followers) ??
       promotion(followers, membership, vacancies) ??
-      (vacancies === 0 ? (relief(this.#withSelf(followers), membership) ?? this.#giveBack(followers)) : null);
+      (vacancies === 0 ? (relief(members, membership) ?? this.#giveBack(followers)) : null);
     if (step !== null) this.#take(step);
   }
 

@@ -312,6 +312,8 @@ export const ruleLevels = {
   pushesRestrictions: 20,
   /** Definitions from another shard wait for a lock on the whole shard, in turn with the transactions that want it. */
   queuesDefinitions: 20,
+  /** Reports and RAFT.BOOTSTRAP COMPARE have the checksums of terms. */
+  comparesTermCrcs: 20,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

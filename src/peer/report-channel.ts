@@ -150,7 +150,10 @@ export class ReportChannel {
     if (frame.type === frameType.reportQuestion) {
       const question = decodeReportQuestion(frame.fields, frame.body.length);
       if (typeof question === "string") return `malformed report question: ${question}`;
-      listener?.asked(from, question, (report) => link.send(frameType.report, ...encodeReport(report)));
+      const hasTermCrcs = this.#controlLinksWith(from, "comparesTermCrcs").includes(link);
+      listener?.asked(from, question, (report) =>
+        link.send(frameType.report, ...encodeReport(report, hasTermCrcs)),
+      );
       return null;
     }
     const report = decodeReport(frame.fields, frame.body);

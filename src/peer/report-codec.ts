@@ -2,7 +2,8 @@
 // links, in either direction.
 //
 //   question   [askedMs, index, term, wantsConfirmation]
-//   answer     the fields of `Report`, in their order; the body has its `terms` as pairs of IEEE doubles
+//   answer     the fields of `Report`, in their order; the body has its `terms` as pairs of IEEE doubles.
+//              From feature level 20 on they are triples with the checksum plus 1, and a last field `true` says so.
 //   password   no fields; the body is the SHA-256 of the sender's `requirepass`, or empty without one
 //   address    [id of another member]; the body is that member's `host:port`
 
@@ -10,8 +11,11 @@ import { isNodeId, type LogIndex, type NodeId, type Term } from "../raft/types.t
 import { FieldReader, type HeaderField } from "./header-codec.ts";
 import { claimedAddress, type PeerAddress } from "./hello.ts";
 
-/** The first entry of a term. Term 0 stands for entries whose terms are not known. */
-export type TermStart = readonly [term: Term, firstIndex: LogIndex];
+/** Where a term begins, and its checksum (node/agreement/term-history.ts). Term 0 stands for entries whose terms are not known. */
+export type TermStart = readonly [term: Term, firstIndex: LogIndex, crc: number];
+
+/** Stands for a checksum that is not known. */
+export const unknownCrc = -1;
 
 export interface ReportQuestion {
   /** The monotonic clock of the asking node. */
@@ -50,7 +54,6 @@ export interface Report {
 
 /** The most terms that a node remembers and sends. */
 export const termStartsMax = 256;
-const termStartBytes = 16;
 const passwordHashBytes = 32;
 
 /** The header of a question, which has no body. */
@@ -74,15 +77,22 @@ export function decodeReportQuestion(
 }
 
 /** The header and the body of an answer. */
-export function encodeReport(report: Report): [fields: HeaderField[], body: Uint8Array[]] {
+export function encodeReport(
+  report: Report,
+  hasTermCrcs: boolean,
+): [fields: HeaderField[], body: Uint8Array[]] {
   const fields = [
     ...[report.askedMs, report.askedIndex, report.wallMs, report.currentTerm],
     ...[standings.indexOf(report.standing), report.commitIndex, report.securedIndex],
     ...[report.acknowledgedIndex, report.nearestIndex, report.nearestTerm, report.nearestCrc + 1],
     report.membershipRank,
+    ...(hasTermCrcs ? [true] : []),
   ];
-  const body = Buffer.alloc(report.terms.length * termStartBytes);
-  for (const [at, number] of report.terms.flat().entries()) body.writeDoubleLE(number, at * 8);
+  const numbers = report.terms.flatMap(([term, index, crc]) =>
+    hasTermCrcs ? [term, index, crc + 1] : [term, index],
+  );
+  const body = Buffer.alloc(numbers.length * 8);
+  for (const [at, number] of numbers.entries()) body.writeDoubleLE(number, at * 8);
   return [fields, body.length === 0 ? [] : [body]];
 }
 
@@ -127,10 +137,14 @@ export function decodeMemberAddress(
 function termStartsIn(body: Uint8Array, reader: FieldReader): TermStart[] {
   const terms: TermStart[] = [];
   const view = new DataView(body.buffer, body.byteOffset, body.length);
+  const hasCrcs = reader.hasMore && reader.boolean("hasTermCrcs");
+  const termStartBytes = hasCrcs ? 24 : 16;
   const isWhole = body.length % termStartBytes === 0 && body.length <= termStartsMax * termStartBytes;
-  for (let at = 0; isWhole && at < body.length; at += termStartBytes)
-    terms.push([view.getFloat64(at, true), view.getFloat64(at + 8, true)]);
+  for (let at = 0; isWhole && at < body.length; at += termStartBytes) {
+    const crc = hasCrcs ? view.getFloat64(at + 16, true) : 0;
+    terms.push([view.getFloat64(at, true), view.getFloat64(at + 8, true), crc]);
+  }
   if (!isWhole || !terms.flat().every((number) => Number.isSafeInteger(number) && number >= 0))
     reader.fail("malformed terms");
-  return terms;
+  return terms.map(([term, index, crc]) => [term, index, crc - 1]);
 }

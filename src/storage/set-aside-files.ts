@@ -20,6 +20,7 @@ import {
 import { firstIndexOfName, readSegmentHeader, segmentHeaderBytes } from "./log/segment.ts";
 import { readHardState } from "./notes/hard-state.ts";
 import { readIdentity } from "./notes/identity.ts";
+import { type TermStarts, TermsFile } from "./notes/terms-note.ts";
 import type { Owner } from "./owner.ts";
 import { discardedName } from "./set-aside.ts";
 import { SnapshotReader } from "./snapshots/snapshot-file.ts";
@@ -32,6 +33,8 @@ export interface FormerHistory {
   readonly index: LogIndex;
   readonly term: Term;
   readonly crc: number;
+  /** The last ones may be missing. */
+  readonly terms: TermStarts;
 }
 
 const readBytes = 256 * 1024;
@@ -51,7 +54,8 @@ export function* readFormerHistory(disk: Disk, folder: string): Sliced<FormerHis
       (index === coveredIndex ? snapshotPoint(disk, folder, index) : null) ??
       (yield* loggedPoint(disk, `${folder}/log`, identity, index));
     const { clusterId, nodeId } = identity;
-    return point === null ? null : { clusterId, nodeId, index, term: point.term, crc: point.crc };
+    const terms = new TermsFile(disk, folder).read();
+    return point === null ? null : { clusterId, nodeId, index, term: point.term, crc: point.crc, terms };
   } catch (error) {
     if (error instanceof DiskError || error instanceof StorageError) return null;
     throw error;

@@ -18,7 +18,7 @@ const bootstrap = localCommand({
     "Internal: reports this node's bootstrap state to another node, grants that node a bootstrap vote, tests its address, or compares its old log.",
   internal: true,
   syntax: `operation=<STATE | MEET <address nonce> | PROMISE <founder-address [address-that-gave-way...]> |
-    COMPARE <cluster-id node-id:int index:int term:int checksum:int> | REACH <address nonce> | CHECK new-address>`,
+    COMPARE <cluster-id node-id:int index:int term:int checksum:int [term-start=<first-index:int term-checksum:int>]> | REACH <address nonce> | CHECK new-address>`,
   isAllowedForNodes: true,
   run(context, args) {
     const { client, cluster, config, reply, server } = context;
@@ -34,11 +34,13 @@ const bootstrap = localCommand({
       if (cluster.life.promiseFounder(args[2] as string, args.slice(3)))
         reply.simple(`OK ${Math.floor(server.wallMicros() / 1000)}`);
       else reply.error(errors.founderRefused);
-    } else if (isWord(word, "compare") && args.length === 7) {
+    } else if (isWord(word, "compare") && (args.length === 7 || args.length === 9)) {
       const numbers = args.slice(3).map((text) => parseSafeInteger(text) ?? -1);
-      const [nodeId = 0, index = 0, term = 0, crc = 0] = numbers;
+      const [nodeId = 0, index = 0, term = 0, crc = 0, firstIndex, termCrc = 0] = numbers;
+      const terms = firstIndex === undefined ? [] : [[term, firstIndex, termCrc] as const];
       if (numbers.some((number) => number < 0)) reply.error(errors.invalidArgument);
-      else reply.simple(cluster.life.compareHistory({ clusterId: args[2]!, nodeId, index, term, crc }));
+      else
+        reply.simple(cluster.life.compareHistory({ clusterId: args[2]!, nodeId, index, term, crc, terms }));
     } else if (isWord(word, "reach") ? args.length === 4 : isWord(word, "check") && args.length === 3) {
       runProbe(context, args);
     } else {

@@ -106,6 +106,7 @@ export interface LifePort {
     index: number;
     term: number;
     crc: number;
+    terms: readonly (readonly [term: number, firstIndex: number, crc: number])[];
   }): string;
   /** `done` gets null if the process with this nonce answers at `address`, and otherwise the error reply. */
   reach(

@@ -15,7 +15,7 @@ type Judge = Pick<ClusterMember, "isLoading" | "raft" | "replica" | "reports" | 
 
 /** `clusterId` is the member's. O(ids that the cluster has used). */
 export function judgeHistory(member: Judge, clusterId: string, former: FormerHistory): HistoryVerdict {
-  const { index, term, crc, nodeId } = former;
+  const { index, term, crc, nodeId, terms } = former;
   const { history } = member.reports;
   const { members, usedIds } = member.raft.committedMembership;
   if (former.clusterId !== clusterId) return "other-cluster";
@@ -24,6 +24,7 @@ export function judgeHistory(member: Judge, clusterId: string, former: FormerHis
   if (!usedIds.includes(nodeId)) return "other-cluster";
   if (members.some(({ id }) => id === nodeId)) return "unchecked";
   if (index > 0 && !history.hasCommitted(index, term, crc)) return "lost-writes";
+  if (!history.agreesWith(terms, Math.min(index, terms.at(-1)?.[1] ?? 0))) return "lost-writes";
   if (index > 0 && !history.knowsTermAt(index)) return "unknown";
   if (member.replica.log.durableIndex < index) return "unchecked";
   const { keyspace } = member.replica.stateMachine;

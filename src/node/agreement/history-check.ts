@@ -7,14 +7,15 @@
 //   a candidate lacks entries that are committed       it gets no vote
 //
 // A node follows a leader only after that leader has shown the checksum of this node's last committed entry, which covers all before it. For
-// a compacted entry its term has to do (term-history.ts). A node stops only on the word of a leader that a majority has confirmed after
-// the question was sent: by Leader Completeness, that leader has every committed entry unless one was lost.
+// a compacted entry, the terms up to it and their checksums are compared (term-history.ts). A node stops only on the word of a leader
+// that a majority has confirmed after the question was sent: by Leader Completeness, that leader has every committed entry unless one
+// was lost.
 
 import { firstWhere } from "../../base/binary-search.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
-import type { Report, ReportQuestion } from "../../peer/report-codec.ts";
+import { type Report, type ReportQuestion, type TermStart, unknownCrc } from "../../peer/report-codec.ts";
 import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";
 import {
@@ -27,7 +28,7 @@ import {
 } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { HistoryFault } from "../membership/history-fault.ts";
-import { firstOtherTerm, TermHistory, termIn } from "./term-history.ts";
+import { firstDifference, TermHistory, termIn } from "./term-history.ts";
 
 export interface HistoryCheckOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -60,7 +61,6 @@ interface Compared {
 
 /** For how many election timeouts a node that is behind waits until its leader has a majority without it. */
 const replacementWait = 0.5;
-const unknownCrc = -1;
 
 /** One for each member. */
 export class HistoryCheck {
@@ -187,7 +187,10 @@ export class HistoryCheck {
     if (standing === "other" && this.#waitingId === from) this.#waitingId = noNode;
     if (askedIndex < files.log.firstIndex - 1 || askedIndex > files.log.lastIndex) return null;
 
-    const isShared = report.nearestIndex === askedIndex && this.#hasNearest(report);
+    const isShared =
+      report.nearestIndex === askedIndex &&
+      this.#hasNearest(report) &&
+      (report.nearestCrc !== unknownCrc || this.agreesWith(report.terms, Math.min(askedIndex, commitIndex)));
     this.#setContradicts(from, !isShared && askedIndex <= commitIndex);
     if (!isShared) return this.#diverges(from, report);
     other.commitIndex = commitIndex;
@@ -245,6 +248,14 @@ export class HistoryCheck {
     return nearestIndex === index && nearestTerm === term && isSameCrc;
   }
 
+  /** False if this node is known to have committed another entry than the history with `terms`, at `lastIndex` or before it. */
+  agreesWith(terms: readonly TermStart[], lastIndex: LogIndex): boolean {
+    const { index } = this.committed;
+    this.#terms.advance(index);
+    const comparedIndex = Math.min(index, lastIndex);
+    return firstDifference(this.#terms.starts, terms, comparedIndex) > comparedIndex;
+  }
+
   /** Whether `hasCommitted` can tell for that committed entry. */
   knowsTermAt(index: LogIndex): boolean {
     return this.#nearest({ index, term: Infinity }).nearestTerm !== 0;
@@ -293,7 +304,7 @@ export class HistoryCheck {
     // Restored nodes can elect a second leader for a term, whose entries differ from the start of that term.
     const sameTerm = this.#hasNearest(report) ? undefined : starts.find(([term]) => term === nearestTerm);
     const lastShared = Math.min(askedIndex - 1, nearestIndex, (sameTerm?.[1] ?? Infinity) - 1);
-    const firstLostIndex = firstOtherTerm(starts, terms, lastShared);
+    const firstLostIndex = firstDifference(starts, terms, lastShared);
     faultFound({ kind: "diverged", leader: member.transport.addressOf(from), firstLostIndex });
     return null;
   }

@@ -6,9 +6,11 @@
 
 import type { Timer } from "../../base/clock.ts";
 import { isKeptReason, type KeptReason, keptReasons } from "../../base/kept-reasons.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import { orNull } from "../../base/or-null.ts";
 import type { Sliced } from "../../base/slices.ts";
+import { unknownCrc } from "../../peer/report-codec.ts";
 import type { DataDirectory } from "../../storage/data-directory.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
 import { formerMemberName, unknownMember } from "../../storage/notes/former-member.ts";
@@ -143,8 +145,17 @@ export class KeptFolders {
     const address = member.leader ?? member.transport.addressOf(member.raft.leaderId);
     if (address === null || clock.monotonicMs() < folder.askMs) return;
     folder.askMs = clock.monotonicMs() + askPauseMs;
-    const { clusterId, nodeId, index, term, crc } = folder.history!;
-    const args = ["RAFT.BOOTSTRAP", "COMPARE", clusterId, ...[nodeId, index, term, crc].map(String)];
+    const { clusterId, nodeId, index, term, crc, terms } = folder.history!;
+    // The checksum of the last term covers the earlier terms.
+    const start = terms.find((each) => each[0] === term && each[2] !== unknownCrc);
+    const { comparesTermCrcs } = rulesAt(member.transport.levelOf(member.raft.leaderId) ?? 0);
+    const first = comparesTermCrcs ? (start?.slice(1) ?? []) : [];
+    const args = [
+      "RAFT.BOOTSTRAP",
+      "COMPARE",
+      clusterId,
+      ...[nodeId, index, term, crc, ...first].map(String),
+    ];
     callNode(this.#options, { address, args }, (answer) => {
       const reply = replyOf(answer);
       const word = reply?.kind === "simple" ? reply.text : "";

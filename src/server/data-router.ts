@@ -109,7 +109,7 @@ export class DataRouter {
   /** As `verdictInTransaction`, for a command that this process does not run by itself. */
   #verdictOfLeader(client: Client, request: Request): QueueVerdict {
     // As on the leader, the client's earlier writes may yet free memory.
-    if (!needsMemory(request) || client.queue.requestCount > 0) return queueIt;
+    if (!needsMemory(request) || client.queue.hasWrites) return queueIt;
     const { clusterId, remoteShards } = this.#node;
     const state = this.#memory.check(client, remoteShards?.routeFor(request)?.shardId ?? clusterId);
     if (state === "free") return queueIt;

@@ -50,6 +50,8 @@ export class CommandQueue {
   /** The commands that have started and have no reply yet, and how many of them are requests. */
   length = 0;
   requestCount = 0;
+  /** A write has started since there were no requests. */
+  hasWrites = false;
   /** The size of these commands. */
   sizeBytes = 0;
   /** The way of the requests. It counts only while there are some. */
@@ -127,7 +129,9 @@ export class CommandQueue {
     const at = this.#indexOf(this.length++);
     this.#places[at] = place;
     this.sizeBytes += this.#sizes[at] = sizeBytes + placeBytes;
-    if (requestOf(place) !== null) this.requestCount++;
+    const request = requestOf(place);
+    if (request !== null) this.requestCount++;
+    if (request?.isWrite === true) this.hasWrites = true;
     if (this.length === 1 && !(place instanceof Request)) this.writesAside = true;
   }
 
@@ -213,7 +217,7 @@ export class CommandQueue {
   }
 
   #remove(at: number): void {
-    if (requestOf(this.#places[at]!) !== null) this.requestCount--;
+    if (requestOf(this.#places[at]!) !== null && --this.requestCount === 0) this.hasWrites = false;
     this.#places[at] = undefined;
     this.sizeBytes -= this.#sizes[at]!;
     if (--this.length > 0 || this.#places.length <= keptCapacity) return;

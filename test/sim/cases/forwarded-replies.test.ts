@@ -133,6 +133,10 @@ test("a command that needs memory is refused when it is queued, by the state of 
     world.whole.run(50);
     for (const entrance of entrances)
       expect([queue(entrance, full), queue(entrance, free)], entrance.name).toEqual([refused, executed]);
+    for (const entrance of entrances) {
+      const replies = world.talk(entrance).ask(`GET ${full}`, "MULTI", `SET ${full} 1`, "DISCARD");
+      expect(replies[2], `after a read on ${entrance.name}`).toStartWith("-OOM");
+    }
     admin.ask(`DEL ${full}large`);
     for (const entrance of entrances) expect(queue(entrance, full)).toEqual(executed);
   }

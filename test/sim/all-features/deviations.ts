@@ -66,6 +66,8 @@ export interface Cause {
   noticeMs?: number;
   /** For a loss: the process has only hung, and has continued by the end. */
   hasContinued?: boolean;
+  /** For a loss: when the next process was started. The clients of that one have not lost theirs. */
+  restartedMs?: number;
 }
 
 /** What a client has seen and the specification does not give, in the words of guarantees.md. */
@@ -446,8 +448,12 @@ export class Causes {
     const operation = "connection" in of ? of : null;
     const connection = operation?.connection ?? of;
     const { aftermathMs } = this.#times;
+    const openedMs = connection.operations[0]?.sentMs ?? fromMs;
     const losses = this.#all.filter(
-      (cause) => isOf(cause, "loss", connection.target) && cause.toMs >= fromMs,
+      (cause) =>
+        isOf(cause, "loss", connection.target) &&
+        cause.toMs >= fromMs &&
+        (cause.restartedMs ?? Infinity) > openedMs,
     );
     // A process that continues after a hang learns only then that a client has left. A real one also asks its kernel before it replies.
     const hang = losses.find(
@@ -459,7 +465,7 @@ export class Causes {
         connection.endedMs + aftermathMs,
         ...losses.map((cause) => cause.fromMs + (cause.noticeMs ?? aftermathMs)),
       );
-    const untilEnd = [connection.operations[0]?.sentMs ?? fromMs, connection.endedMs];
+    const untilEnd = [openedMs, connection.endedMs];
     const wasUserDeleted = this.had("revocation", untilEnd);
     const isClosedAsInRedis =
       wasUserDeleted ||

@@ -190,7 +190,9 @@ function serverFaultsOf(shard, context: FaultContext): ToleratedFaults {
     return () => {
       for (const target of quiet) audience.quietTargets.delete(target);
       end();
-      Object.assign(loss, { toMs: world.whole.time.nowMs, hasContinued: machine.process === process });
+      const hasContinued = machine.process === process;
+      const restartedMs = hasContinued ? Infinity : machine.startedMs;
+      Object.assign(loss, { toMs: world.whole.time.nowMs, hasContinued, restartedMs });
     };
   };
   const percent = pick(random, [15, 40, 100]);

@@ -54,6 +54,8 @@ export class VirtualMachine {
   readonly name: string;
   /** The node was removed from its cluster and its process has ended with status 0. */
   hasLeft = false;
+  /** When its last process was started. */
+  startedMs = 0;
   diskSpeed = usualDiskSpeed;
   /** All memory of the machine, and what other processes use of it. */
   readonly memory = { limitBytes: Infinity, otherBytes: 0 };
@@ -112,6 +114,7 @@ export class VirtualMachine {
     assert(this.#process === null, "one process a machine");
     this.#options.network.switchOn(this.name);
     this.hasLeft = false;
+    this.startedMs = this.#options.time.nowMs;
     const process = this.#newProcess();
     this.#process = process;
     // No two processes of a node may use the same ids.

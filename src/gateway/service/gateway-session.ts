@@ -129,7 +129,8 @@ export class GatewaySession implements TargetSession {
     this.changes = new PushedChanges({
       ...environment,
       subscriptions: this.#subscriptions,
-      takesRestrictions: (userId) => this.sender.rules.pushesRestrictions && this.users.user(userId) !== null,
+      takesRestrictions: (userId) =>
+        this.sender.rules.pushesRestrictions && this.users.mayHaveClients(userId),
       innerCalls: server.innerCalls,
       queuedBytes: () => this.sender.queuedBytesOf(pushesId),
     });

@@ -6,7 +6,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { defaultUserName, type User, userNameProblem } from "../../engine/permissions/user.ts";
-import { findUser } from "../../engine/permissions/user-id.ts";
+import { findUser, userNameOf } from "../../engine/permissions/user-id.ts";
 import type { AccessControl } from "../../server/client/access-control.ts";
 import type { UserView } from "../protocol.ts";
 import { type Credential, credentialOf, credentialsOf, ticketLengthMax, type Tickets } from "./tickets.ts";
@@ -62,6 +62,8 @@ export class ProvenUsers {
   /** What the gateway has yet to be told: the proofs that have changed, and the tickets of those that have ended, by user. */
   readonly #changed = new Set<Proof>();
   readonly #ended = new Map<string, string>();
+  /** The users whose proofs have ended, until the gateway has dropped their tickets. */
+  readonly #unreleased = new Set<string>();
   #unconfirmed = new Set<Proof>();
   #isConfirming = false;
   #lastLossMs = -Infinity;
@@ -76,6 +78,14 @@ export class ProvenUsers {
     return findUser(id, this.#users) ?? null;
   }
 
+  /** Whether the gateway may have clients of that user. It may not know yet that the user has been deleted. */
+  mayHaveClients(id: string): boolean {
+    if (this.user(id) !== null) return true;
+    const name = userNameOf(id);
+    const isDeleted = findUser(id, { get: () => this.#options.access.user(name) }) === undefined;
+    return isDeleted && (this.#proofs.has(name) || this.#unreleased.has(name));
+  }
+
   /** Whether the gateway may act as a user that `isWanted`. */
   some(isWanted: (user: User) => boolean): boolean {
     return this.#users.values().some(isWanted);
@@ -87,7 +97,7 @@ export class ProvenUsers {
   }
 
   get isOverLimit(): boolean {
-    return this.#proofs.size - this.#users.size + this.#ended.size > unprovenCountMax;
+    return this.#proofs.size - this.#users.size + this.#unreleased.size > unprovenCountMax;
   }
 
   /** Returns the ticket; null for a wrong password. This node must have the newest users. `held` is the gateway's ticket for that user. */
@@ -127,6 +137,7 @@ export class ProvenUsers {
     const proof = this.#proofs.get(name);
     if (proof !== undefined) this.#end(proof, "");
     this.#ended.delete(name);
+    this.#unreleased.delete(name);
   }
 
   /** The users of this node have changed. It compares one reference for each unchanged user. */
@@ -200,6 +211,7 @@ export class ProvenUsers {
     const proof = this.#proofs.get(name) ?? new Proof(name);
     this.#proofs.set(name, proof);
     this.#ended.delete(name);
+    this.#unreleased.delete(name);
     return proof;
   }
 
@@ -249,6 +261,7 @@ export class ProvenUsers {
     this.#proofs.delete(name);
     if (name === defaultUserName) return this.#check(Object.assign(this.#proofOf(name), { presented }));
     this.#ended.set(name, presented);
+    this.#unreleased.add(name);
     this.#setUser(name, undefined);
   }
 

@@ -102,6 +102,30 @@ test("a gateway that reconnects does not deliver a message from the time when th
   expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([["[message, news, before]"], ["lost"]]);
 });
 
+test.each(changes)(
+  "a gateway that hangs while the next leader runs %s delivers no later message",
+  (change) => {
+    const world = new GatewayWorld({ settings }).form();
+    const [shard] = world.shards;
+    const old = shard.leader;
+    world.talk(old).ask(allowed);
+    const gateway = world.addGateway();
+    const subscriber = subscriberOn(world, gateway, "news");
+    gateway.freeze();
+    expect(world.talk(old).ask("PUBLISH news before", "RAFT.TRANSFER_LEADER").at(-1)).toBe("OK");
+    world.whole.run(100);
+    const admin = world.talk(shard.leader);
+    for (const line of [change, "PUBLISH news secret"]) admin.ask(line);
+    world.whole.run(100);
+    gateway.resume();
+    world.whole.run(2000);
+    expect([subscriber.takePushes(), subscriber.ask("PING")]).toEqual([
+      ["[message, news, before]"],
+      ["lost"],
+    ]);
+  },
+);
+
 test.each([
   [1, 200],
   [2, 700],

@@ -30,7 +30,7 @@ function link() {
     proven.poll();
     return proven.user(name) !== null;
   };
-  return { define, isProvenAt, proven };
+  return { define, isProvenAt, proven, users };
 }
 
 test("a stale login ends after an hour, whatever the gateway presents meanwhile", () => {
@@ -66,4 +66,21 @@ test("a link that has presented no ticket for an open default loses that user wi
   expect(isProvenAt("default", 0)).toBe(true);
   define("default", "on >new");
   expect(isProvenAt("default", 0)).toBe(false);
+});
+
+test("deleted users do not count towards the limit of a link, but tickets that prove nothing do", () => {
+  const { define, proven, users } = link();
+  const names = Array.from({ length: 10_001 }, (_, at) => `user${at}`);
+  define("model", "on >p");
+  for (const name of names) {
+    users.set(name, users.get("model"));
+    proven.logIn(name, "p", "");
+  }
+  for (const name of names) users.delete(name);
+  proven.followUsers();
+  expect([proven.mayHaveClients("user7"), proven.isOverLimit]).toEqual([true, false]);
+  for (const name of names) proven.logOut(name);
+  expect(proven.mayHaveClients("user7")).toBe(false);
+  for (const name of names) proven.present(name, "0");
+  expect(proven.isOverLimit).toBe(true);
 });

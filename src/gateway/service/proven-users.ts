@@ -62,7 +62,7 @@ export class ProvenUsers {
   /** What the gateway has yet to be told: the proofs that have changed, and the tickets of those that have ended, by user. */
   readonly #changed = new Set<Proof>();
   readonly #ended = new Map<string, string>();
-  /** The users whose proofs have ended, until the gateway has dropped their tickets. */
+  /** The users whose proven logins have ended, until the gateway has dropped their tickets. */
   readonly #unreleased = new Set<string>();
   #unconfirmed = new Set<Proof>();
   #isConfirming = false;
@@ -96,8 +96,10 @@ export class ProvenUsers {
     return this.#users.size > 0 || this.#options.clock.monotonicMs() - this.#lastLossMs < cleanUpMs;
   }
 
+  /** Logins that were proven and have ended do not count, because the gateway has not made them up. */
   get isOverLimit(): boolean {
-    return this.#proofs.size - this.#users.size + this.#unreleased.size > unprovenCountMax;
+    const endedCount = Math.max(0, this.#ended.size - this.#unreleased.size);
+    return this.#proofs.size - this.#users.size + endedCount > unprovenCountMax;
   }
 
   /** Returns the ticket; null for a wrong password. This node must have the newest users. `held` is the gateway's ticket for that user. */
@@ -261,7 +263,7 @@ export class ProvenUsers {
     this.#proofs.delete(name);
     if (name === defaultUserName) return this.#check(Object.assign(this.#proofOf(name), { presented }));
     this.#ended.set(name, presented);
-    this.#unreleased.add(name);
+    if (this.#users.has(name)) this.#unreleased.add(name);
     this.#setUser(name, undefined);
   }
 

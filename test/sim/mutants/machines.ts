@@ -36,8 +36,8 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
     edits: [
       {
         file: "node/agreement/history-check.ts",
-        find: "const isShared = report.nearestIndex === askedIndex && this.#hasNearest(report);",
-        replace: "const isShared = true;",
+        find: "const isShared =\n",
+        replace: "const isShared = true ||\n",
       },
     ],
   },
